@@ -7,7 +7,7 @@ names='n1 n2 n3 n4 n5'
 flags='--set probe_interval_ms=600 --set probe_timeout_ms=250'
 
 why_says() {
-    on n1 why --local n2 | tail -n 1 | grep -q "$1"
+    on n1 why --local n2 | sed -n 1p | grep -q "$1"
 }
 
 title 'Five agents start and meet'

@@ -10,6 +10,7 @@
 #include "common/explain/line.h"
 
 #define NAMES_SHOWN 3
+#define COLUMNS 100
 
 const char *problem_tame(const char *text, char out[PROBLEM_TEXT])
 {
@@ -57,4 +58,34 @@ const char *problem_silence(const json_t *answer, const json_t *member, char out
         line_say(&line, ", or its release keeps no list of problems.");
     }
     return out;
+}
+
+void problem_print_wrapped(const char *text, int column, int indent)
+{
+    for (char before = '\0'; *text != '\0'; text += before != '\0') {
+        size_t command = text[0] == '`' ? 1 + strcspn(text + 1, "`\n") : 0, size = command + strcspn(text + command, " \n");
+        char *word = plain_tame_copy(bytes_of(text, size));
+        if (before == '\n' || (before == ' ' && column + 1 + columns_width(word) > COLUMNS)) {
+            column = printf("\n%*s", indent, "") - 1;
+        } else if (before == ' ') {
+            column += printf(" ");
+        }
+        fputs(word, stdout);
+        column += columns_width(word);
+        free(word);
+        text += size;
+        before = *text;
+    }
+    putchar('\n');
+}
+
+json_t *problem_unexplained(const json_t *answer, const char *key)
+{
+    json_t *all = json_object_get(answer, key), *rest = must(json_array());
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        if (json_object_get(json_array_get(all, i), "incident") == NULL) {
+            json_array_append(rest, json_array_get(all, i));
+        }
+    }
+    return rest;
 }

@@ -20,5 +20,9 @@ const char *problem_nodes(const json_t *problem, char out[PROBLEM_TEXT]);
 const char *problem_age(const json_t *answer, const json_t *object, const char *key, char out[16]);
 /* A sentence about a member that has not sent its list. */
 const char *problem_silence(const json_t *answer, const json_t *member, char out[PROBLEM_TEXT]);
+/* Prints the lines of a text within 100 columns. The cursor is at `column`, and further lines are indented. A `command` stays whole. */
+void problem_print_wrapped(const char *text, int column, int indent);
+/* A new list of the entries under this key that no incident has absorbed. */
+json_t *problem_unexplained(const json_t *answer, const char *key);
 
 #endif

@@ -13,6 +13,7 @@
 #include <poll.h>
 
 #define LOOK_EVERY_MS 50
+#define INDENT 10
 #define WAIT_MS 10000
 #define ROWS_SHOWN 8 /* of each list, unless --all */
 
@@ -90,7 +91,8 @@ static void print_rest(const json_t *list)
 
 static size_t count_problems(const json_t *status)
 {
-    return json_array_size(json_object_get(status, "problems")) + json_array_size(json_object_get(status, "silent"));
+    return json_array_size(json_object_get(status, "problems")) + json_array_size(json_object_get(status, "silent")) +
+           json_array_size(json_object_get(status, "incidents"));
 }
 
 /* To be alone is normal for a cluster of one. */
@@ -100,18 +102,45 @@ static bool is_well(const json_t *status)
     return count_problems(status) == (first != NULL && strcmp(PROBLEM_FIELD(first, "id"), "alone") == 0 ? 1U : 0U);
 }
 
+static void print_indented(const char *head, const char *text)
+{
+    if (text[0] != '\0') {
+        problem_print_wrapped(text, printf("%-*s", INDENT, head), INDENT);
+    }
+}
+
+static void print_incidents(const json_t *status)
+{
+    char age[16];
+    const json_t *incidents = json_object_get(status, "incidents");
+    for (size_t i = 0; i < rows_of(incidents); i++) {
+        const json_t *one = json_array_get(incidents, i);
+        printf(json_is_true(json_object_get(one, "is_over")) ? "%-8s  %s %s ago\n" : "%-8s  %s for %s\n", PROBLEM_FIELD(one, "severity"),
+               PROBLEM_FIELD(one, "cause"), problem_age(status, one, "since_ms", age));
+        print_indented("", PROBLEM_FIELD(one, "text"));
+        print_indented("", PROBLEM_FIELD(one, "proof"));
+        print_indented("", PROBLEM_FIELD(one, "remedy"));
+    }
+    print_rest(incidents);
+}
+
+static json_t *shown_list(const json_t *status, const char *key)
+{
+    return is_whole ? json_incref(json_object_get(status, key)) : problem_unexplained(status, key);
+}
+
 static void print_problems(const json_t *status)
 {
     char text[PROBLEM_TEXT], age[16];
-    const json_t *problems = json_object_get(status, "problems"), *silent = json_object_get(status, "silent");
+    json_t *problems = shown_list(status, "problems"), *silent = shown_list(status, "silent");
     for (size_t i = 0; i < rows_of(problems); i++) {
         const json_t *p = json_array_get(problems, i);
         printf("%-8s  %s for %s, reported by %s\n", PROBLEM_FIELD(p, "severity"), PROBLEM_FIELD(p, "id"),
                problem_age(status, p, "since_ms", age), problem_nodes(p, text));
-        printf("          %s\n", PROBLEM_FIELD(p, "text"));
+        print_indented("", PROBLEM_FIELD(p, "text"));
         if (i + 1 == rows_of(problems) ||
             !json_equal(json_object_get(p, "remedy"), json_object_get(json_array_get(problems, i + 1), "remedy"))) {
-            printf("          %s\n", PROBLEM_FIELD(p, "remedy"));
+            print_indented("", PROBLEM_FIELD(p, "remedy"));
         }
     }
     print_rest(problems);
@@ -119,9 +148,11 @@ static void print_problems(const json_t *status)
         printf("%lld more reports did not fit into the list\n", number_of(status, "omitted"));
     }
     for (size_t i = 0; i < rows_of(silent); i++) {
-        printf("silent    %s\n", problem_silence(status, json_array_get(silent, i), text));
+        print_indented("silent", problem_silence(status, json_array_get(silent, i), text));
     }
     print_rest(silent);
+    json_decref(problems);
+    json_decref(silent);
     puts(count_problems(status) == 0 ? "No problems.\n" : "");
 }
 
@@ -149,6 +180,7 @@ static void print_services(const json_t *status)
 static void print_status(const json_t *status)
 {
     const json_t *members = json_object_get(status, "members"), *store = json_object_get(status, "store");
+    print_incidents(status);
     print_problems(status);
     printf("agent     %s, %s\n", PROBLEM_FIELD(status, "node"), json_is_true(json_object_get(status, "ready")) ? "ready" : "not ready");
     printf("members   %lld alive, %lld suspect, %lld failed, %lld left\n", number_of(members, "alive"), number_of(members, "suspect"),
@@ -181,7 +213,7 @@ static int run_status(struct client *client)
 }
 
 static const struct flag flags[] = {
-    {"all", FLAG_SWITCH, &is_whole, NULL, "do not shorten long lists"},
+    {"all", FLAG_SWITCH, &is_whole, NULL, "also show the symptoms of incidents, and do not shorten long lists"},
     COMMAND_FORMAT_FLAG("how to print (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
@@ -192,7 +224,7 @@ const struct command command_status = {
     .summary = "show whether the cluster is healthy, and what is wrong",
     .usage = "status [flags]",
     .text =
-        "  Asks all members for their problems, and prints each with its remedy. Then it shows the members by state, the store and the\n"
+        "  Asks all members what is wrong, and prints each cause with its remedy. Then it shows the members by state, the store and the\n"
         "  services in trouble. Exit code 0: no problems, 1: problems, or no answer.\n\n"
         "    hearsay status\n",
     .flags = flags,

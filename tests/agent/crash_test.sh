@@ -70,7 +70,7 @@ done
 [ $teller -lt 5 ] || fail "no log tells why: $(cat "$work"/a[1-4].log)"
 gone='its process is gone: connection refused to this node'
 "$program" why --rpc-addr "$net.$teller:7373" a5 >"$work/why" || fail 'why'
-grep -q "$gone" "$work/why" || fail "why tells it: $(cat "$work/why")"
+tr -s ' \n' ' ' <"$work/why" | grep -q "$gone" || fail "why tells it: $(cat "$work/why")"
 # a suspicion comes before its verdict, also if both have the same millisecond
 awk '$4 == "member-failed" { failed[$3] = 1 } $4 == "member-suspect" && failed[$3] { exit 1 }' "$work/why" || fail "why is in order: $(cat "$work/why")"
 within "the event log tells it" has_line "$work/a$teller.events" "member-failed.*$gone"

@@ -75,7 +75,7 @@ def check_remedies() -> None:
     check_command("status")
     check_command("doctor", f"{NET}.1")
     commands = [re.findall("`(hearsay force-leave [^`]*)`", problem["remedy"])[0] for problem in failed_members()]
-    advice = run("doctor", f"{NET}.1").stdout.decode()
+    advice = run("doctor", "--all", f"{NET}.1").stdout.decode()
     failures.extend(f"doctor does not advise {command}" for command in commands if command not in advice)
     for command in commands:
         subprocess.run(["bash", "-c", command], check=True, capture_output=True)

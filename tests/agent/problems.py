@@ -73,6 +73,16 @@ def doctor(a: Agent) -> list[str]:
     return [finding["kind"] for finding in json.loads(done.stdout)["findings"]]
 
 
+def incidents(a: Agent, *command: str) -> dict[str, list[str]]:
+    answer = json.loads(a.call(command[0], "--format", "json", *command[1:]).stdout)
+    return {incident["cause"]: sorted(incident["members"]) for incident in answer["incidents"]}
+
+
+def all_name(a: Agent, cause: str, *members: str) -> None:
+    for command in ("status",), ("doctor", "--timeout", "1s"), ("why", members[0]):
+        within(f"{command} names {cause}", lambda: incidents(a, *command).get(cause) == list(members))
+
+
 def shows(a: Agent, kind: str) -> Any:
     """The agent's own faces agree about the problem."""
     within(f"{a.name} lists {kind}", lambda: listed(a, kind))
@@ -130,7 +140,7 @@ def a_failed_member_stays_a_problem_also_after_a_restart(stage: Stage) -> None:
     shows_everywhere(a, "member-failed", b)
     since_ms = shows(b, "member-failed")["since_ms"]
     assert subprocess.run([sys.argv[1], "doctor", a.ip], capture_output=True).returncode == 1
-    within("HTTP has the diagnosis", lambda: "process was gone" in a.get("/v1/why/n3?ask")["diagnosis"])
+    within("HTTP has the diagnosis", lambda: "The process of n3 is gone" in a.get("/v1/why/n3?ask")["diagnosis"])
     b.stop()
     b.start()
     assert abs(shows(b, "member-failed")["since_ms"] - since_ms) < 3000
@@ -150,7 +160,7 @@ def a_frozen_agent_is_named_by_all_who_wait_for_it(stage: Stage) -> None:
     top = Terminal(b, "top")
     top.expect("LAST EVENT")
     b.process.send_signal(signal.SIGSTOP)
-    status, own, query = Terminal(a, "status"), Terminal(b, "status"), Terminal(a, "query", "--node", "n2", "--timeout", "1h", "load")
+    status, own, query = Terminal(a, "status", "--all"), Terminal(b, "status"), Terminal(a, "query", "--node", "n2", "--timeout", "1h", "load")
     own.expect("waiting for the agent")
     query.expect("waiting for n2")
     status.expect("n2 does not answer; its last answer came")
@@ -160,7 +170,7 @@ def a_frozen_agent_is_named_by_all_who_wait_for_it(stage: Stage) -> None:
     within("doctor names it", lambda: "frozen" in doctor(a))
     b.process.send_signal(signal.SIGCONT)
     shows_everywhere(b, "cpu-starved", a)
-    top.expect("cpu-starved")
+    top.expect("n2 was frozen")
     b.stop(signal.SIGKILL)
     query.expect("Total Responses: 0")
     top.expect("the agent does not answer")
@@ -188,7 +198,7 @@ def blocked_udp_is_reported_and_all_stay_ready(stage: Stage) -> None:
     a, b, _ = agent(stage, 1), join(stage, 2), join(stage, 3)
     drop("udp dport 7946")
     shows_everywhere(a, "udp-blocked", b)
-    within("why names it", lambda: "n1 answers over TCP, but not over UDP" in b.run("why", "n1"))
+    within("why names it", lambda: "udp-blocked" in incidents(b, "why", "n1"))
 
 
 def a_cut_pair_is_named_and_commands_work(stage: Stage) -> None:
@@ -212,8 +222,8 @@ def a_cut_pair_is_named_and_commands_work(stage: Stage) -> None:
     a.run("send", str(stage.work / "file"))
     text = shows(a, "no-direct-path")["text"]
     assert text.startswith("n1 gets no direct answer from n2")
-    within("status has it", lambda: text in a.call("status").stdout and text in c.call("status").stdout)
-    within("doctor has it", lambda: text in c.call("doctor", "--encrypt", key, c.ip).stdout)
+    within("status has it", lambda: all(incidents(each, "status").get("no-direct-path") == ["n1", "n2"] for each in (a, c)))
+    within("doctor has it", lambda: incidents(c, "doctor").get("no-direct-path") == ["n1", "n2"])
     within("DNS puts n2 last", lambda: all(addresses() == [c.ip, b.ip] for _ in range(12)))
     shell("nft", "flush ruleset")
     ends(a, "no-direct-path")
@@ -225,7 +235,7 @@ def refused_sends_are_not_blamed_on_the_network(stage: Stage) -> None:
     assert "Operation not permitted" in shows_everywhere(c, "send-refused", a)["text"]
     within("n1 has the symptom", lambda: listed(a, "udp-blocked"))
     assert "udp-blocked" not in noted(c, "problem-begin")
-    within("why names the cause", lambda: "n3 has the problem send-refused" in a.run("why", "n3"))
+    within("why names the cause", lambda: incidents(a, "why", "n3").get("send-refused") == ["n3"])
 
 
 def other_protocols_are_no_wrong_key_or_label(stage: Stage) -> None:
@@ -249,7 +259,7 @@ def blocked_tcp_to_one_member_is_reported(stage: Stage) -> None:
     drop(f"ip daddr {NET}.3 tcp dport 7946")
     a, b, _ = agent(stage, 1), join(stage, 2), join(stage, 3)
     assert shows_everywhere(a, "tcp-blocked", b)["about"] == "n3"
-    within("why names it", lambda: "n3 has the problem tcp-blocked" in b.run("why", "n3"))
+    within("why names it", lambda: "tcp-blocked" in incidents(b, "why", "n3"))
 
 
 def all_have(value: str, *agents: Agent) -> None:
@@ -449,8 +459,65 @@ def why_names_a_member_that_answers_only_through_relays(stage: Stage) -> None:
     a, b, _ = agent(stage, 1), join(stage, 2), join(stage, 3)
     within("all know each other", lambda: a.run("members").count("alive") == b.run("members").count("alive") == 3)
     drop(f"ip saddr {a.ip} ip daddr {b.ip}")  # replies too, or n2 opens a tunnel that n1 uses
-    pieces = "is alive, but answers", "only through relays. Indirect pings keep it a member; look at the direct path between them"
-    within("why names the relays", lambda: all(piece in " ".join(a.call("why", "n2").stdout.split()) for piece in pieces))
+    within("why names the relays", lambda: "n1 and n2 reach each other only through relays" in a.call("why", "n2").stdout)
+
+
+def a_lost_site_is_one_statement_in_short_lines(stage: Stage) -> None:
+    west, east = (("--site-tag", "zone", "--tag", f"zone={zone}") for zone in ("west", "east"))
+    agents = agent(stage, 1, *west), join(stage, 2, *west), join(stage, 3, *west), join(stage, 4, *east), join(stage, 5, *east)
+    a = agents[0]
+    within("all know each other", lambda: all(each.run("members").count("alive") == 5 for each in agents))
+    drop(f"ip daddr {{ {NET}.4, {NET}.5 }} ip saddr != {{ {NET}.4, {NET}.5 }}")
+    drop(f"ip saddr {{ {NET}.4, {NET}.5 }} ip daddr != {{ {NET}.4, {NET}.5 }}")
+    within("both have failed", lambda: len(listed(a, "member-failed")) == 2)
+    all_name(a, "partition", "n4", "n5")
+    for command in ("status",), ("doctor", "--timeout", "1s"), ("why", "n4"):
+        text = a.call(*command).stdout
+        assert text.count("All 2 members of site east") == 1 and "force-leave" not in text, text
+        assert max(map(len, text.splitlines())) <= 100, text
+
+
+def quick_restarts_are_an_incident(stage: Stage) -> None:
+    a, b = agent(stage, 1, "--set", "restart_grace_ms=20000", "--set", "suspicion_mult=100"), join(stage, 2)
+
+    def is_named_after_a_crash() -> bool:
+        b.stop(signal.SIGKILL)
+        b.start()
+        within("it is back", lambda: "n1" in b.run("members"))
+        return incidents(a, "status").get("restart-loop") == ["n2"] and bool(listed(a, "member-unstable"))
+
+    assert not is_named_after_a_crash()
+    within("the loop is named", is_named_after_a_crash)
+
+
+def an_eviction_names_the_member_that_ordered_it(stage: Stage) -> None:
+    a, b, _ = agent(stage, 1), join(stage, 2), join(stage, 3)
+    within("n2 knows all", lambda: b.run("members").count("alive") == 3)
+    a.run("evict", "n3")
+    within("why names it", lambda: "`hearsay evict` on n1" in b.run("why", "n3"))
+
+
+def a_refused_network_blames_the_member_with_the_setting(stage: Stage) -> None:
+    a, b = agent(stage, 1), join(stage, 2, "--allowed-network", f"{NET}.0/30", "--allowed-network", "127.0.0.1/32")
+    join(stage, 9)
+    assert shows(b, "network-refused")["about"] == f"{NET}.9"
+    all_name(a, "network-refused", "n2")
+
+
+def handlers_and_settings_that_cannot_work_are_reported(stage: Stage) -> None:
+    script = stage.work / "deploy"
+    a = agent(stage, 1, "--event-handler", f"user:deploy={script} secret", "--event-handler", "query=false", "--site-tag", "az")
+    within("both are named", lambda: {p["about"] for p in listed(a, "setting-ineffective")} == {"site_tag", "event_handlers"})
+    for _ in range(3):
+        a.run("query", "--timeout", "100ms", "anybody")
+        a.run("event", "--coalesce=false", "deploy")
+    assert "secret" not in shows(a, "handler-failing")["text"]
+    all_name(a, "handler-failing", "n1")
+    script.symlink_to("/bin/true")
+    a.run("tags", "--set", "az=1")
+    a.run("event", "--coalesce=false", "deploy")
+    ends(a, "setting-ineffective")
+    ends(a, "handler-failing")
 
 
 def events_arrive_in_order_after_a_cut_and_the_death_of_their_sender(stage: Stage) -> None:
@@ -531,6 +598,11 @@ TESTS = [
     a_full_disk_takes_only_its_own_agent_out_of_service,
     blocked_udp_is_reported_and_all_stay_ready,
     a_cut_pair_is_named_and_commands_work,
+    a_lost_site_is_one_statement_in_short_lines,
+    quick_restarts_are_an_incident,
+    an_eviction_names_the_member_that_ordered_it,
+    a_refused_network_blames_the_member_with_the_setting,
+    handlers_and_settings_that_cannot_work_are_reported,
     refused_sends_are_not_blamed_on_the_network,
     other_protocols_are_no_wrong_key_or_label,
     blocked_tcp_to_one_member_is_reported,

@@ -7,6 +7,7 @@
 
 #include "agent/peers/documents.h"
 #include "agent/peers/query.h"
+#include "common/explain/incident_json.h"
 #include "common/explain/problem_set.h"
 #include "common/explain/recall.h"
 #include "common/rpc/json.h"
@@ -51,6 +52,18 @@ static void as_pages(struct hearsay_bytes bytes)
     FUZZ_CHECK(ends == 1);
 }
 
+static void conclude(struct evidence *e, struct incidents *incidents)
+{
+    struct text lines = {0}, items = {0};
+    incidents_find(e, incidents);
+    incidents_json(incidents, &items);
+    incidents_select(incidents);
+    incidents_conclusion(incidents, &(struct text){0}, &lines);
+    FUZZ_CHECK(lines.size > 0);
+    text_deinit(&lines);
+    text_deinit(&items);
+}
+
 static void as_list(struct hearsay_bytes bytes)
 {
     struct problem_set set = {0};
@@ -58,7 +71,18 @@ static void as_list(struct hearsay_bytes bytes)
     FUZZ_CHECK(problem_set_add(&set, "n1", bytes, 1000) == problem_set_add(&set, "\xff", bytes, 1000));
     struct problem_set copy = problem_set_copy(&set);
     problem_set_deinit(&set);
-    problem_set_json(&copy, &items);
+    struct incidents incidents;
+    struct evidence *e = evidence_create("n1", 1000);
+    e->focus = evidence_party(e, "n2");
+    evidence_read_bytes(e, "n1", bytes, 1000);
+    evidence_read_bytes(e, "n2", bytes, 1000);
+    for (uint32_t p = 0; p < e->party_count; p++) {
+        e->parties[p].status = (bytes.size >> p % 8 & 1) != 0 ? HEARSAY_FAILED : HEARSAY_ALIVE;
+    }
+    conclude(e, &incidents);
+    problem_set_json(&copy, &incidents, &items);
+    incidents_deinit(&incidents);
+    evidence_destroy(e);
     json_lay_out(&json, FIELDS(field_list("problems", &items)), 0);
     json_t *root = json_loads(json.data, 0, NULL), *list = json_object_get(root, "problems");
     FUZZ_CHECK(list != NULL && json_array_size(list) == copy.count);
@@ -79,12 +103,14 @@ static void copy_text(char *out, size_t size, struct hearsay_bytes text)
 
 static void as_records(struct hearsay_bytes bytes)
 {
-    char verdict[2048];
+    struct incidents incidents;
     struct recall recall = {.copy_text = copy_text};
     recall_add(&recall, "n2", bytes_of_string("n1"), bytes, 1000000);
     recall_finish(&recall, "n2");
-    recall_verdict(&recall, "n2", verdict, sizeof verdict);
-    FUZZ_CHECK(verdict[0] != '\0');
+    struct evidence *e = recall_as_evidence(&recall, "n2", 1000000);
+    conclude(e, &incidents);
+    incidents_deinit(&incidents);
+    evidence_destroy(e);
     recall_free(&recall);
 }
 

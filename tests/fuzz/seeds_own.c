@@ -258,7 +258,8 @@ static void hearings(void)
     seed("documents", -1, bytes_of_string("\x92\x01\x82\x01\xadmember-failed\x03\xacprocess-gone"));
     seed("documents", -1,
          bytes_of_string("{\"time_ms\":9,\"problems\":[{\"id\":\"a\",\"severity\":\"critical\",\"blocks_readiness\":true,"
-                         "\"about\":\"\",\"since_ms\":5,\"text\":\"t\",\"remedy\":\"r\"}]}"));
+                         "\"about\":\"\",\"since_ms\":5,\"text\":\"t\",\"remedy\":\"r\"}],"
+                         "\"facts\":{\"seen\":[[\"failed\",\"n2\",9,5,1,1,\"\"],[\"pings\",\"n3\",9,5,12,32,\"\"]],\"writes\":1}}"));
 }
 
 /* One packet of UDP on Ethernet, as pcap and as pcapng; and dumps of it. */

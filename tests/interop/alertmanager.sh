@@ -110,6 +110,6 @@ fi
 
 # dead, and noticed by the others
 kill -9 "$third"
-tells doctor 1 "^problem +[0-9A-Z]{26} does not answer at $net.3:9094, but 2 of 2 members consider it alive" "$net.1:9094"
+expect 1 "^problem +[0-9A-Z]{26} does not answer at $net.3:9094, but 2 of 2 members consider it alive" "$net.1:9094"
 tells doctor 0 'they agree' "$net.1:9094"
 exit 0

@@ -17,8 +17,9 @@ ours h4 4
 ours h5 5 --encrypt "@$work/key"
 ours h6 6 --label blue
 ours h7 7 --protocol-personality memberlist
+ours h10 10 --allowed-network "$net.0/24"
 theirs s8 8 -protocol=4
-for number in 1 2 3 4 5 6 7 8; do
+for number in 1 2 3 4 5 6 7 8 10; do
     answers $number
 done
 for number in 1 2 3; do
@@ -32,6 +33,7 @@ notes unencrypted '^note +the cluster is not encrypted' "$net.3"
 # others beside it
 finds fragments '^problem +2 separate clusters, .*: \{(s1|h2|h3), (s1|h2|h3), (s1|h2|h3)\} \{h4\}' "$net.1" "$net.4"
 finds key "^problem +$net.5:7946 does not share our key, since none was given: it requires encryption" "$net.1" "$net.5"
+finds not-allowed "^problem +$net.10:7946 refuses this host, which is outside its allowed_networks" "$net.1" "$net.10"
 finds plaintext "^problem +$net.1:7946 runs without encryption although the cluster has a key" --encrypt "@$work/key" "$net.5" "$net.1"
 finds label "^problem +$net.6:7946 closes the connection without an answer: it has another label" "$net.1" "$net.6"
 finds personality '^problem +Serf and plain memberlist are mixed' "$net.1" "$net.7"
@@ -57,7 +59,7 @@ nft add rule ip broken in ip saddr 127.0.0.1 ip daddr "$net.3" tcp dport 7946 re
 finds tcp-blocked '^problem +h3 answers over UDP, but not over TCP: TCP' "$net.1"
 mend
 drop ip saddr 127.0.0.1 ip daddr "$net.3" udp dport 7946 numgen inc mod 3 == 0
-finds packet-loss '^warning +1 of 3 pings to h3 were lost' "$net.1"
+finds packet-loss '^warning +1[12] of 35 pings to h3 were lost' "$net.1"
 mend
 
 # frozen and suspected, then back, then dead: in a cluster that declares nobody failed while this test lasts
@@ -78,6 +80,7 @@ finds unreachable '^problem +h12 does not answer at .*, but 1 of 1 members consi
 drop ip saddr "$net.3" ip daddr "{ $net.1, $net.2 }"
 drop ip daddr "$net.3" ip saddr "{ $net.1, $net.2 }"
 within "split brain" says 1 '^problem +(split brain, 2 views|2 separate clusters).*: \{.*(s1|h2), (s1|h2)\} \{h3\}' "$net.1" "$net.3"
+expect 1 '^problem +A partition separates h3 from the others' "$net.1" "$net.3"
 mend
 within "healed" says 0 '^3 of 3 members reported .*they agree' "$net.1"
 

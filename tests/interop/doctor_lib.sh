@@ -9,8 +9,9 @@
 says() {
     code=$1 pattern=$2
     shift 2
-    "$HEARSAY" doctor --timeout 1000 "$@" >"$work/out" 2>&1
+    "$HEARSAY" doctor --all --timeout 1000 "$@" >"$work/out" 2>&1
     got=$?
+    unwrap
     [ $got -eq "$code" ] && grep -Eq -- "$pattern" "$work/out"
 }
 

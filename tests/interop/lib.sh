@@ -65,3 +65,8 @@ clocks_agree() {
     clocks=$(for each in "$@"; do serf info -rpc-addr="$net.$each:7373" | sed -n 's/.*member_time = //p'; done | sort -u | wc -l)
     [ "$clocks" -eq 1 ]
 }
+
+# Joins the lines in $work/out that `why` and `doctor` have wrapped. Evidence and remedies keep their own lines.
+unwrap() {
+    sed -E -i -z 's/\n {9}next:/\n           next:/g; s/\n( {9}| {13,})([^ ])/ \2/g' "$work/out"
+}

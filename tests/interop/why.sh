@@ -13,6 +13,7 @@ why() {
     shift 2
     "$HEARSAY" why -rpc-addr="$net.1:7373" --timeout 1s "$@" >"$work/out" 2>&1
     got=$?
+    unwrap
     [ "$got" -eq "$code" ] && grep -Eq -- "$pattern" "$work/out"
 }
 # with patience: an answer to the query may be late
@@ -20,7 +21,7 @@ expect() {
     within "exit code $1 and '$2' for: why $3" why "$@"
 }
 is_well() { # NUMBER NAME
-    "$HEARSAY" why -rpc-addr="$net.$1:7373" --local "$2" | grep -Eq "^$2 (is well|failed earlier and is back)"
+    "$HEARSAY" why -rpc-addr="$net.$1:7373" --local "$2" | grep -Eq "^$2 (is well|failed .* and is back)"
 }
 
 for number in 1 2 3 4 5 6; do
@@ -34,13 +35,13 @@ for number in 1 2 3 4 5 6; do
 done
 
 # a machine without CPU may have had it suspected already
-well='h3 is well, according to all 6 nodes|h3 was paused for .* nobody suspected it|It refuted the suspicion in time: nobody declared it failed'
+well='h3 is well|h3 was frozen'
 all_answer() {
     why 0 "$well" h3 && grep -q '(6 nodes answered' "$work/out"
 }
 within "all answer" all_answer
 within "when all have answered nobody is waited for" timeout 20 "$HEARSAY" why -rpc-addr="$net.1:7373" --timeout 10m h3
-expect 1 'None of [0-9]+ nodes has a record about nobody' nobody
+expect 1 '^nobody is not a member' nobody
 expect 0 "\"diagnosis\": \".*($well)" --format json h3
 grep -q '"observer": "h' "$work/out" || fail "observers in JSON: $(cat "$work/out")"
 expect 0 'h3 is well' --local h3
@@ -49,16 +50,15 @@ expect 0 'h3 is well' --local h3
 kill -STOP "$h3"
 within "somebody suspects h3" why 0 'suspected by us' h3
 kill -CONT "$h3"
-within "h3 tells of its pause" why 0 '^h3 was frozen for [0-9]+ s: it answered nobody, and its own timers fired [0-9]+[.][0-9] s late' h3
+within "h3 tells of its pause" why 0 '^h3 was frozen, and runs again' h3
 expect 0 '  h3 +note +this node was paused for [0-9]+ ms' h3
 expect 0 '  h3 +note +we were suspected by h[0-9] and refuted that with incarnation [0-9]+' h3
 # and again: the diagnosis is about the last time
 for number in 1 2 4 5 6; do
     within "h$number takes h3 for well again" is_well $number h3
 done
-sleep 1 # a trouble within a second of the return belongs to the same incident
 kill -STOP "$h3"
-within "the first time is counted" why 0 'This explains the last incident; the timeline has [0-9]+ earlier' h3
+within "the second time is told" why 0 '^h3 is frozen' h3
 kill -CONT "$h3"
 
 # gone without a word: the host refuses
@@ -66,7 +66,7 @@ kill -9 "$h4"
 for number in 1 2 3 5 6; do
     within "h$number finds h4 failed" sees $number h4 failed
 done
-within "its end is explained" why 0 '^The host of h4 answered, but refused connections: its process was gone\. [0-9]+ of [0-9]+ nodes declared it failed, and it has not come back' h4
+within "its end is explained" why 0 '^The process of h4 is gone' h4
 
 # datagrams only: UDP to h5 is lost, streams get through
 drop ip daddr "$net.5" udp dport 7946
@@ -78,14 +78,14 @@ mend
 drop ip daddr "$net.6" ip saddr != "$net.6"
 drop ip saddr "$net.6" ip daddr != "$net.6"
 within "h6 fails" sees 1 h6 failed
-expect 0 '^h6 was silent on every path to [0-9]+ nodes?' h6
+expect 0 '^h6 answers on no path' h6
 # the causes: which paths were tried, what the relays said, how long it had to refute
 expect 0 'suspected by us: no direct answer, [0-9]+ relays? asked \([0-9]+ got no answer either\)' h6
 expect 0 'failed: .*; it had [0-9.]+ s to refute \([0-9]+ of [0-9]+ wanted confirmations came\)' h6
 expect 0 '(, TCP|connection) refused' h4 # by a probe, or by the check for crashed processes
 mend
 within "h6 is back" sees 1 h6 alive
-expect 0 'declared it failed; it is back' h6
+expect 0 '^h6 was (cut off from the network, and is back|frozen)' h6
 
 # what all say is one line, unless all lines are wanted
 within "all tell that h6 joined" why 0 'joined: .* \(also h[0-9](, h[0-9]){0,2}( and [0-9] more)?\)$' h6
@@ -113,7 +113,7 @@ kill -STOP "$pid"
 serf force-leave -rpc-addr="$net.1:7373" h8 >/dev/null || fail "force-leave of a living member"
 kill -KILL "$pid"
 within "h8 goes" sees 1 h8 left
-within "no goodbye" why 0 '^h8 counts as left, but nobody got its leave message: it ended while it was leaving, or force-leave removed it' h8
+within "no goodbye" why 0 '^h8 (counts as left. No member that answered got its leave message|was removed with force-leave)' h8
 
 theirs s7 7
 answers 7

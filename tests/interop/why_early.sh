@@ -16,7 +16,7 @@ ours h2 2 --set probe_interval_ms=3600000 --join "$net.1"
 frozen=$pid
 within 'h1 sees h2' sees 1 h2 alive
 kill -STOP "$frozen"
-within 'the silence is named' why h2 'h2 does not answer, but no node had recorded a failed probe yet: ask again in a few seconds'
+within 'the silence is named' why h2 'h2 does not answer. The cause is not known yet: ask again in a few seconds'
 kill -CONT "$frozen"
 
 theirs s3 3 -profile wan -join "$net.1"
@@ -27,5 +27,5 @@ is_told_to_leave() {
 kill -STOP "$frozen" # or its denial may reach h1 first, and h1 has nothing to record
 act 'force-leave' serf force-leave -rpc-addr="$net.3:7373" h2
 within 'h1 hears of the force-leave' is_told_to_leave
-kill -CONT "$frozen"
 within 'the force-leave is named' why h2 'A leave or force-leave of h2 was announced'
+kill -CONT "$frozen"

@@ -10,7 +10,7 @@ HEARSAY=$1
 
 # why NUMBER PATTERN NAME: as the agent at NUMBER has it told
 why() {
-    "$HEARSAY" why -rpc-addr="$net.$1:7373" --timeout 1s "$3" >"$work/out" 2>&1 && grep -Eq -- "$2" "$work/out"
+    "$HEARSAY" why -rpc-addr="$net.$1:7373" --timeout 1s "$3" >"$work/out" 2>&1 && unwrap && grep -Eq -- "$2" "$work/out"
 }
 both_ways() {
     drop ip saddr "$net.$1" ip daddr "$net.$2"
@@ -31,8 +31,7 @@ for number in 1 2 3; do
     done
 done
 both_ways 1 3
-# (a machine without CPU may have made it pause by itself, too)
-within "one path" why 2 '^Only h1 could not reach h3: look at the path between the two|^h1 suspected h3 after a pause' h3
+within "one path proves nothing against h3" why 2 '^h3 is well now. It refuted a suspicion' h3
 mend
 
 # ---- a judge that was away: its first probe after the pause fails
@@ -44,7 +43,7 @@ kill -STOP "$h9"
 both_ways 9 10
 sleep 2 # so long is it away
 kill -CONT "$h9"
-within "the judge was away" why 9 '^h9 suspected h10 after a pause of [0-9.]+ s of its own' h10
+within "the judge was away" why 9 ' h9 .*this node had just been paused for [0-9]+ ms' h10
 mend
 
 # ---- a judge that hears nothing: the more it accuses, the less well it is, and of whom it accuses late that is said
@@ -63,12 +62,11 @@ drop ip daddr "$net.4" th dport 7946 # TCP too, or a tunnel would bring it answe
 drop ip daddr "$net.4" tcp sport 7946
 unwell() {
     for name in h5 h6 h7 h8; do
-        why 4 "^The nodes that suspected $name had problems themselves \\(h4\\): check them first" "$name" && return 0
+        why 4 "h4 reaches nobody" "$name" && grep -Eq 'our own health was [1-9] \(0 is well\)' "$work/out" && return 0
     done
     return 1
 }
 within "an unwell judge" unwell
-grep -Eq 'our own health was [1-9] \(0 is well\)' "$work/out" || fail "the judge's health: $(cat "$work/out")"
 mend
 
 # ---- a judge that keeps no record: Serf, before somebody who never probes
@@ -83,7 +81,7 @@ for number in 11 12 13; do
 done
 kill -9 "$h13"
 within "Serf has found it dead" sees 12 h13 failed
-within "a judge without a record" why 12 '^h13 was suspected by (s1|somebody), which keeps no record or did not answer' h13
+within "a judge without a record" why 12 '^(h13 has failed. No member that answered has seen why|The process of h13 is gone)' h13
 
 # ---- a name claimed twice
 ours twin 21
@@ -92,7 +90,7 @@ ours h22 22 --retry-join "$net.21" --retry-interval 1s
 answers 22
 within "the first twin is known" sees 22 twin alive
 ours twin 23 --retry-join "$net.22" --retry-interval 1s
-within "a conflict" why 22 '^Two nodes claim the name twin: rename one of them' twin
+within "a conflict" why 22 '^Two nodes claim the name twin' twin
 
 # ---- an address that another cluster got, name and all
 ours h31 31
@@ -109,7 +107,7 @@ ours h33 33
 ours h32 32 --retry-join "$net.33" --retry-interval 1s
 within "the other cluster is whole" sees 33 h32 alive
 mend
-within "a foreign cluster" why 31 '^The address of h32 was given to a node of another cluster' h32
+within "a foreign cluster" why 31 '^h31 reports foreign-cluster: h32 is a member of another cluster' h32
 
 # ---- a pause that nobody minds, for nobody asks; and one that is minded, and denied while the suspicion lasts
 # (who never probes has little to do: without a deadline that passes meanwhile it could not know that it was away)
@@ -123,7 +121,7 @@ done
 kill -STOP "$h42"
 sleep 2 # so long is it away
 kill -CONT "$h42"
-within "nobody minded" why 41 '^h42 was paused for [0-9.]+ s, but nobody suspected it' h42
+within "nobody minded" why 41 ' h42 +note +this node was paused' h42
 
 ours h51 51 --set suspicion_mult=1000 # nobody is declared failed while this test lasts
 ours h52 52 --retry-join "$net.51" --retry-interval 1s --set suspicion_mult=1000
@@ -138,6 +136,6 @@ suspects() {
 kill -STOP "$h52"
 within "h52 is suspected" suspects
 kill -CONT "$h52"
-within "the suspicion was denied" why 51 'and its own timers fired [0-9]+[.][0-9] s late.* It refuted the suspicion in time: nobody declared it failed' h52
+within "the suspicion was denied" why 51 '^h52 (was frozen, and runs again|is well now. It refuted a suspicion)' h52
 within "the denial is recorded" why 51 '  h51 +member-alive +(refuted the suspicion|answered us before the verdict)' h52
 exit 0

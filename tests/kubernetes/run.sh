@@ -164,10 +164,10 @@ part_sidecar() {
 
 part_cut() {
     cut_off hearsay-2
-    within 'doctor sees the cut' says 'hearsay-2 is cut off' at hearsay-0 doctor
+    within 'doctor sees the cut' says 'hearsay-2 answers on no path' at hearsay-0 doctor
     said "hearsay-2 is at $(address hearsay-2):7946, hearsay-2.hearsay.gossip.svc.cluster.local" || fail 'no address and DNS name'
-    ! said 'start it again' || fail 'a restart does not repair the network'
-    says 'hearsay-2, on this host, is probably cut off' at hearsay-2 doctor || fail 'doctor does not see the cut from inside'
+    ! said 'Start the agent again' || fail 'a restart does not repair the network'
+    says 'hearsay-2, on this host, is probably cut off' at hearsay-2 doctor --all || fail 'doctor does not see the cut from inside'
     mend
     within 'the cut heals' says "^$members of .* they agree" at hearsay-2 doctor
     no_alarms 'problem (member-failed|member-unstable|isolated|packet-loss|store-incomplete)'
@@ -233,10 +233,10 @@ part_alertmanager() {
     must page inspect
     cut_off alertmanager-2 alertmanager-0 alertmanager-1
     within 'they forget each other' has_forgotten
-    within 'doctor sees the cut' says 'split brain, 2 views: \{alertmanager-[01], alertmanager-[01]\} \{alertmanager-2\}' page doctor
-    said "alertmanager-2 is at $(address alertmanager-2):9094, alertmanager-2.alertmanager-operated.gossip.svc.cluster.local, with the ID " ||
-        fail 'no address and DNS name'
-    { said ': 1 finding' && said 'next: .*repair the network'; } || fail 'wrong advice'
+    within 'doctor sees the cut' says 'A partition separates alertmanager-2 from the others' page doctor
+    said "alertmanager-2 is at $(address alertmanager-2):9094," || fail 'no address'
+    said 'alertmanager-2.alertmanager-operated.gossip.svc.cluster.local, with the ID' || fail 'no DNS name'
+    { said ': 1 finding' && said 'next: Repair the network'; } || fail 'wrong advice'
     mend
     within 'the cut heals' says '^3 of 3 .* they agree' doctor_on_node
     must kubectl delete -f tests/kubernetes/alertmanager.yaml
@@ -285,7 +285,7 @@ part_upgrade() {
     must page secret
     must page apply
     is_quiet 3
-    says 'another label' at hearsay-0 doctor --encrypt @/run/secrets/hearsay/key hearsay || fail 'the cluster has no label'
+    says 'closes the connection' at hearsay-0 doctor --encrypt @/run/secrets/hearsay/key hearsay || fail 'the cluster has no label'
     must kubectl delete statefulset hearsay
     must kubectl config set-context --current --namespace gossip
     within 'the pods end' eval '! says . kubectl get pods --namespace plain -o name'

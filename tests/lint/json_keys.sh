@@ -30,6 +30,7 @@ src/cli/plain.c                     defines plain_put_json
 src/cli/service/service_list.c      the agent's lists of services and checks
 src/cli/service/service_register.c  service definitions from a file
 src/cli/status.c                    three answers of the agent, merged
+src/cli/why/why.c                   the incidents that the agent has found
 END
 }
 

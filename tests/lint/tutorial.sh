@@ -18,13 +18,13 @@ count=$(sed "s/127\.0\.0\./$net./g" "$page" | awk '
     /^```/ { kind = substr($0, 4); count += kind == "sh"; next }
     kind == "sh" && /^\.\/dev / { kind = "" }
     kind == "sh" && !/^sleep / { print >("block." count) }
-    kind == "text" && /./ && !/^..:..:/ { print >("expected." count) }
+    kind == "text" && /./ && !/^(..:..:|                              )/ { print >("expected." count) }
     sub(/^<!-- needs: /, "") && sub(/ -->$/, "") { print >("needs." (count + 1)) }
     END { print count + 0 }')
 [ "$count" -ge 3 ] && ls expected.* >/dev/null || fail "the page has $count blocks, or no output"
 
 squeeze() {
-    sed -E 's/ +/ /g; s/ $//' "$1"
+    sed -E 's/ +/ /g; s/ $//; s/began [0-9]+ s ago/began N s ago/' "$1"
 }
 
 # Sets $agents to the RPC addresses of the running agents. Fails while one is being started.

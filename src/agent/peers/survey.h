@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The problems of all members. The agent fetches their lists only while somebody looks, and more seldom in a large cluster, so that at most
+ * The problems and facts of all members, and their incidents.
+ * The agent fetches their lists only while somebody looks, and more seldom in a large cluster, so that at most
  * 100 members answer in a second.
  */
 #ifndef HEARSAY_AGENT_SURVEY_H
@@ -16,5 +17,14 @@ void survey_want(struct agent *agent, uint64_t age_ms);
 bool survey_is_asking(const struct agent *agent);
 /* Begins the JSON of GET /v1/problems?all: our own document of problems, and what the others said last. */
 void survey_list(struct agent *agent, struct hearsay_bytes own, bool is_ready, struct listing *rows, struct text *out);
+
+enum survey_scope { SURVEY_OWN, SURVEY_ALL };
+struct survey_verdict {
+    struct text incidents; /* items of a JSON list */
+    struct text diagnosis; /* lines */
+};
+/* What the same documents say about one member. It asks nobody. Both texts are empty if no member can have this name. */
+struct survey_verdict survey_judge(struct agent *agent, struct hearsay_bytes own, const char *member, enum survey_scope scope);
+void survey_verdict_deinit(struct survey_verdict *verdict);
 
 #endif

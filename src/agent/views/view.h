@@ -7,6 +7,7 @@
 #ifndef HEARSAY_AGENT_VIEW_H
 #define HEARSAY_AGENT_VIEW_H
 
+#include "agent/peers/survey.h"
 #include "agent/base/fields.h"
 #include "agent/ops/ops.h"
 
@@ -48,6 +49,8 @@ void health_check(void *part);
 bool health_is_ready(struct agent *agent, struct text *why);
 /* Appends the JSON of GET /v1/problems, and returns whether the agent is ready. */
 bool health_json(struct agent *agent, struct text *out);
+/* The incidents of one member, and the conclusion of `hearsay why`. */
+struct survey_verdict health_judge(struct agent *agent, const char *member, enum survey_scope scope);
 
 #define VIEW_TAGS_BYTES ((size_t)2 * HEARSAY_META_MAX)
 /* The tags as a map. */

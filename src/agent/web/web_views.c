@@ -3,7 +3,7 @@
  * The routes that only look: health, readiness, problems, metrics, the timeline, and the views of src/agent/views as JSON.
  */
 #include "agent/peers/documents.h"
-#include "agent/peers/verdicts.h"
+#include "agent/peers/survey.h"
 #include "agent/peers/vitals.h"
 #include "agent/views/view.h"
 #include "agent/web/web.h"
@@ -43,6 +43,9 @@ void web_answer_members(struct call *call)
     web_answer_document(call);
 }
 
+#define WHY_FRESH_MS 1000
+#define WHY_WAIT_MS 3000
+
 void web_answer_why(struct call *call)
 {
     const char *name = call->name;
@@ -57,16 +60,21 @@ void web_answer_why(struct call *call)
     if (call_has_fault(call)) {
         return;
     }
-    const char *diagnosis = is_asking ? verdicts_want(call->agent, name) : NULL;
-    if (!is_asking || diagnosis != NULL || call->request->is_last_try) {
+    if (is_asking) {
+        survey_want(call->agent, WHY_FRESH_MS);
+    }
+    if (!is_asking || !survey_is_asking(call->agent) || call->request->is_last_try) {
         struct web_list list = {.rows.is_json = true};
+        struct survey_verdict verdict = is_asking ? health_judge(call->agent, name, SURVEY_ALL) : (struct survey_verdict){0};
         listing_open(&list.rows, NULL, &call->body,
-                     FIELDS(field_str("name", name), field_str("observer", call->agent->name), field_str_if_any("diagnosis", diagnosis),
-                            LISTING_ROWS(&list.rows, "records")));
+                     FIELDS(field_str("name", name), field_str("observer", call->agent->name),
+                            field_str_if_any("diagnosis", verdict.diagnosis.data),
+                            FIELD_IF(is_asking, field_list("incidents", &verdict.incidents)), LISTING_ROWS(&list.rows, "records")));
+        survey_verdict_deinit(&verdict);
         view_records(call->agent, bytes_of_string(name), SIZE_MAX, &list.rows);
         web_list_give(call, &list);
     } else if (web_talk(call, ABOUT_AGENT, bytes_of(NULL, 0)) != NULL) {
-        call->answer->wait_ms = 2 * VERDICT_WAIT_MS;
+        call->answer->wait_ms = WHY_WAIT_MS;
     }
 }
 

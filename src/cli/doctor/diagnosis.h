@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * What a census means: rules that turn it into findings. Three kinds: what one node answers (reach), what observers say of one member
+ * What a census shows, as findings; incidents.h finds their causes. Three kinds: what one node answers (reach), what observers say of one member
  * (views), and what holds for the cluster as a whole. They look only at the census; nothing here sends anything.
  */
 #ifndef HEARSAY_CLI_DIAGNOSIS_H
@@ -19,5 +19,7 @@ void diagnosis_of_views(const struct census *c, bool is_split, struct findings *
 bool diagnosis_of_cluster(const struct census *c, struct findings *f);
 /* Adds the problems that the members report themselves. The findings borrow from the result: release it after them. */
 struct problem_set diagnosis_of_reports(const struct census *c, struct findings *f);
+/* Finds the incidents, and marks the findings that they explain. The incidents borrow from the result, and that from the census. */
+struct evidence *diagnosis_of_incidents(const struct census *c, struct findings *f, struct incidents *out);
 
 #endif

@@ -6,18 +6,25 @@
 #include "cli/plain.h"
 #include "cli/problem_text.h"
 
-/* Doctor has tried a member that the views still name, and has said more about it. */
-static bool is_found_already(const struct census *c, const struct shared_problem *p)
+/* While the views name a failed member, what doctor finds at its address decides. */
+static bool is_in_a_view(const struct census *c, const char *name)
 {
-    return strcmp(p->id, "member-failed") == 0 && table_find(&c->by_name, bytes_of_string(p->about)) != TABLE_NONE;
+    uint32_t subject = table_find(&c->by_name, bytes_of_string(name));
+    for (uint32_t i = 0; i < c->view_count; i++) {
+        if (census_claim(c, i, subject).status != HEARSAY_NONE) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Some problems do not decide the exit code: what strangers cause, such as an earlier doctor with a wrong key; what may be over already;
  * and what can be intended, such as a set of one, or some members that do not probe. */
 static enum severity severity_of(const struct census *c, const struct shared_problem *p)
 {
-    static const char *const notes[] = {"wrong-key", "wrong-label", "cpu-starved", "member-unstable", "alone"};
+    static const char *const notes[] = {"wrong-key", "wrong-label", "network-refused", "cpu-starved", "member-unstable", "alone"};
     bool is_note = strcmp(p->id, "setting-unsafe") == 0 && p->node_count < c->view_count;
+    is_note |= strcmp(p->id, "member-failed") == 0 && is_in_a_view(c, p->about);
     for (size_t i = 0; i < sizeof notes / sizeof notes[0]; i++) {
         is_note |= strcmp(p->id, notes[i]) == 0;
     }
@@ -30,16 +37,15 @@ struct problem_set diagnosis_of_reports(const struct census *c, struct findings 
     struct problem_set set = {0};
     for (uint32_t i = 0; i < c->look_count; i++) {
         if (c->observations[i].report != NULL) {
-            (void)problem_set_add(&set, census_name(c, i), bytes_of_string(c->observations[i].report), 0);
+            (void)problem_set_add(&set, census_key(c, i), bytes_of_string(c->observations[i].report), 0);
         }
     }
     for (size_t i = 0; i < set.count; i++) {
         struct shared_problem *p = &set.at[i];
         plain_tame(p->id);
-        if (!is_found_already(c, p)) {
-            finding_show(findings_add(f, severity_of(c, p), p->id, PROBLEM_TAME(p->remedy), "%s", PROBLEM_TAME(p->text)),
-                         "%s, reported by %s", p->id, problem_names((const char *const *)p->nodes, (long long)p->node_count, nodes));
-        }
+        struct finding *one = findings_add(f, severity_of(c, p), p->id, PROBLEM_TAME(p->remedy), "%s", PROBLEM_TAME(p->text));
+        finding_show(one, "%s, reported by %s", p->id, problem_names((const char *const *)p->nodes, (long long)p->node_count, nodes));
+        one->report = p;
     }
     return set;
 }

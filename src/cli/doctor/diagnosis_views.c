@@ -71,7 +71,7 @@ static bool is_reached(const struct census *c, uint32_t subject)
 {
     uint32_t look = c->subjects[subject].look;
     return look != CENSUS_NONE && c->observations[look].subject == subject &&
-           (c->looks[look].inspection.acks > 0 || c->looks[look].inspection.has_connected);
+           (c->looks[look].inspection.acks > 0 || c->observations[look].is_seen);
 }
 
 /* Verdicts about one member that differ from each other or from what we saw. */
@@ -81,10 +81,7 @@ static void compare_verdicts(const struct census *c, const struct poll *p, uint3
     bool is_here = is_reached(c, s);
     if (is_here && p->failed_count > 0) {
         show_sides(findings_add(f, FINDING_PROBLEM, p->up_count > 0 ? "one-way" : "buried-alive",
-                                p->up_count > 0
-                                    ? "between those groups packets are lost, perhaps in one direction only: test UDP and TCP both ways"
-                                    : "it runs, but it and the others cannot reach each other: check UDP and TCP in both directions, "
-                                      "then join it again",
+                                "test UDP and TCP between it and those members, in both directions",
                                 "%s answers, but %u of %u members consider it failed%s", name, p->failed_count + p->unknown_count,
                                 p->observers, p->unknown_count > 0 ? " or have forgotten it" : ""),
                    c, p);
@@ -92,7 +89,7 @@ static void compare_verdicts(const struct census *c, const struct poll *p, uint3
         show_sides(
             findings_add(
                 f, FINDING_PROBLEM, "still-believed",
-                "the news has not reached all members yet: if this lasts longer than a push/pull interval, these groups cannot reach each other",
+                "look again after a push/pull interval",
                 "%s is failed for %u of %u members and alive for the others", name, p->failed_count, p->observers),
             c, p);
     } else if (is_here && p->unknown_count > 0 && p->up_count > 0) {
@@ -177,12 +174,14 @@ void diagnosis_of_views(const struct census *c, bool is_split, struct findings *
 {
     struct poll p = {.room = must(calloc(5 * ((size_t)c->look_count + 1), sizeof *p.room))};
     for (uint32_t s = 0; s < c->subject_count; s++) {
+        size_t from = f->count;
         poll_take(&p, c, s);
         if (!is_split || c->subjects[s].look == CENSUS_NONE || !census_observes(c, c->subjects[s].look)) {
             compare_verdicts(c, &p, s, f);
         }
         compare_addresses(c, s, f);
         compare_tags(c, s, f);
+        findings_about(f, from, c->subjects[s].key);
     }
     free(p.room);
 }

@@ -9,6 +9,8 @@
 #include "cli/doctor/seeds.h"
 #include "cli/doctor/whereabouts.h"
 #include "cli/plain.h"
+#include "cli/problem_text.h"
+#include "common/explain/incident_json.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -17,17 +19,43 @@
 #include <unistd.h>
 
 #define PINGS 3
+#define MORE_PINGS 32
 #define PING_WAIT_MS 400
 #define ROUNDS 4 /* at most, a fifth of the timeout or a second apart */
 
 enum { DOCTOR_HEALTHY = 0, DOCTOR_FINDINGS = 1, DOCTOR_BLIND = 2, DOCTOR_AGAIN = -1 };
+
+static bool is_whole;
 
 static void tell(uint32_t looked, uint32_t known)
 {
     fprintf(stderr, "\rasked %u of %u \033[K", looked, known);
 }
 
-static void print_text(const struct census *c, const struct findings *f)
+/* An incident is as severe as the worst finding that it stands for, since those decide the exit code. */
+static enum severity severity_of(const struct findings *f, size_t incident)
+{
+    for (size_t i = 0; i < f->count; i++) {
+        if (f->at[i].incident == (int)incident) {
+            return f->at[i].severity;
+        }
+    }
+    return FINDING_NOTE;
+}
+
+static void print_incident(struct census *c, const json_t *incident, enum severity severity)
+{
+    struct findings paragraph = {.count = 0};
+    struct finding *one = findings_add(&paragraph, severity, "", PROBLEM_FIELD(incident, "remedy"), "%s", PROBLEM_FIELD(incident, "text"));
+    if (json_string_length(json_object_get(incident, "proof")) > 0) {
+        finding_show(one, "%s", PROBLEM_FIELD(incident, "proof"));
+    }
+    whereabouts_show(c, &paragraph);
+    finding_print(one, isatty(STDOUT_FILENO));
+    findings_free(&paragraph);
+}
+
+static void print_text(struct census *c, const struct findings *f, const struct text *items)
 {
     uint32_t seen = census_views(c), members = 0;
     for (uint32_t s = 0; s < c->subject_count; s++) {
@@ -35,16 +63,34 @@ static void print_text(const struct census *c, const struct findings *f)
     }
     printf("%u of %u members reported their view%s in %.2f s: ", seen, members > c->look_count ? members : c->look_count,
            c->look_count > c->view_count ? ", the others were pinged," : "", (double)c->took_us / 1e6);
-    size_t serious = findings_serious(f);
+    struct text list = {0};
+    text_printf(&list, "[%s]", items->size > 0 ? items->data : "");
+    json_t *incidents = json_loads(list.data, 0, NULL);
+    size_t serious = 0;
+    for (size_t i = 0; i < json_array_size(incidents); i++) {
+        serious += severity_of(f, i) != FINDING_NOTE;
+    }
+    for (size_t i = 0; i < f->count; i++) {
+        serious += f->at[i].severity != FINDING_NOTE && f->at[i].incident < 0;
+    }
     if (serious == 0 && seen > 0) {
         puts("they agree, and all answer");
     } else {
         printf("%zu finding%s\n", serious, serious == 1 ? "" : "s");
     }
-    findings_print(f, isatty(STDOUT_FILENO));
+    for (size_t i = 0; i < json_array_size(incidents); i++) {
+        print_incident(c, json_array_get(incidents, i), severity_of(f, i));
+    }
+    for (size_t i = 0; i < f->count; i++) {
+        if (is_whole || f->at[i].incident < 0) {
+            finding_print(&f->at[i], isatty(STDOUT_FILENO));
+        }
+    }
+    json_decref(incidents);
+    text_deinit(&list);
 }
 
-static void print_json(const struct census *c, const struct findings *f)
+static void print_json(struct census *c, const struct findings *f, const struct text *incidents)
 {
     struct text looks = {0}, findings = {0};
     for (uint32_t i = 0; i < c->look_count; i++) {
@@ -65,7 +111,9 @@ static void print_json(const struct census *c, const struct findings *f)
     }
     findings_json(f, &findings);
     plain_print_json(
-        FIELDS(field_exact("seconds", (double)c->took_us / 1e6), field_list("looked_at", &looks), field_list("findings", &findings)), 2);
+        FIELDS(field_exact("seconds", (double)c->took_us / 1e6), field_list("looked_at", &looks), field_list("findings", &findings),
+               field_list("incidents", incidents)),
+        2);
     text_deinit(&looks);
     text_deinit(&findings);
 }
@@ -74,7 +122,7 @@ static void print_json(const struct census *c, const struct findings *f)
 static bool may_pass(const struct findings *f)
 {
     static const char *const kinds[] = {"views",         "unheard", "fragments",   "name-conflict", "left-but-answers", "address-conflict",
-                                        "state-differs", "slow",    "packet-loss", "suspected",     "address-reused"};
+                                        "state-differs", "slow",    "suspected",   "address-reused"};
     size_t passing = 0;
     for (size_t i = 0; i < f->count; i++) {
         for (size_t k = 0; k < sizeof kinds / sizeof kinds[0]; k++) {
@@ -96,7 +144,14 @@ static int judge(struct census *c, bool is_last)
     if (is_last || !may_pass(&f)) {
         findings_sort(&f);
         whereabouts_show(c, &f);
-        (command_is_json ? print_json : print_text)(c, &f);
+        struct incidents incidents;
+        struct text items = {0};
+        struct evidence *evidence = diagnosis_of_incidents(c, &f, &incidents);
+        incidents_json(&incidents, &items);
+        (command_is_json ? print_json : print_text)(c, &f, &items);
+        text_deinit(&items);
+        incidents_deinit(&incidents);
+        evidence_destroy(evidence);
         answer = census_views(c) == 0 ? DOCTOR_BLIND : findings_serious(&f) > 0 ? DOCTOR_FINDINGS : DOCTOR_HEALTHY;
     }
     findings_free(&f);
@@ -121,7 +176,7 @@ static int examine(const struct seeds *seeds, const struct look_rules *rules, bo
 static int run(int count, char **arguments)
 {
     struct hearsay_inspect_options options;
-    struct look_rules rules = {.options = &options, .ping_wait_ms = PING_WAIT_MS, .pings = PINGS};
+    struct look_rules rules = {.options = &options, .ping_wait_ms = PING_WAIT_MS, .pings = PINGS, .more_pings = MORE_PINGS};
     struct seeds seeds = {.count = 0};
     int answer = DOCTOR_BLIND;
     if ((count > 0 ? seeds_resolve(&seeds, count, arguments) : seeds_ask_agent(&seeds)) &&
@@ -136,6 +191,7 @@ static int run(int count, char **arguments)
 }
 
 static const struct flag flags[] = {
+    {"all", FLAG_SWITCH, &is_whole, NULL, "also show the findings that an incident explains"},
     LOOK_FLAGS,
     COMMAND_FORMAT_FLAG("how to print (default text)"),
     COMMAND_RPC_FLAGS,

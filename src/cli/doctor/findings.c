@@ -4,6 +4,7 @@
  */
 #include "cli/doctor/findings.h"
 
+#include "cli/problem_text.h"
 #include "common/rpc/json.h"
 
 #include <stdarg.h>
@@ -23,7 +24,7 @@ struct finding *findings_add(struct findings *f, enum severity severity, const c
     sentence = must(vasprintf(&sentence, format, arguments) < 0 ? NULL : sentence);
     va_end(arguments);
     f->at = must(reallocarray(f->at, f->count + 1, sizeof *f->at));
-    f->at[f->count] = (struct finding){severity, kind, must(strdup(next)), sentence, {NULL, 0}, f->count};
+    f->at[f->count] = (struct finding){severity, kind, must(strdup(next)), sentence, {NULL, 0}, f->count, .incident = -1};
     return &f->at[f->count++];
 }
 
@@ -48,6 +49,13 @@ void finding_show(struct finding *finding, const char *format, ...)
         lists_add_word(&finding->evidence, line);
     }
     free(line);
+}
+
+void findings_about(struct findings *f, size_t from, const char *name)
+{
+    for (size_t i = from; i < f->count; i++) {
+        lists_add_word(&f->at[i].about, name);
+    }
 }
 
 static int worse(const void *left, const void *right)
@@ -75,20 +83,30 @@ size_t findings_serious(const struct findings *f)
     return count;
 }
 
-void findings_print(const struct findings *f, bool has_colour)
+void finding_print(const struct finding *one, bool has_colour)
 {
-    for (size_t i = 0; i < f->count; i++) {
-        const struct finding *one = &f->at[i];
-        size_t lines = one->evidence.count;
-        printf("\n%s%-7s%s  %s\n", has_colour ? colours[one->severity] : "", words[one->severity], has_colour ? "\033[0m" : "",
-               one->sentence);
-        for (size_t j = 0; j < lines && j < EVIDENCE_SHOWN; j++) {
-            printf("           %s\n", one->evidence.at[j]);
-        }
-        if (lines > EVIDENCE_SHOWN) {
-            printf("           and %zu more\n", lines - EVIDENCE_SHOWN);
-        }
-        printf("         next: %s\n", one->next);
+    size_t lines = one->evidence.count;
+    int column = (int)strlen("problem  ");
+    printf("\n%s%-7s%s  ", has_colour ? colours[one->severity] : "", words[one->severity], has_colour ? "\033[0m" : "");
+    problem_print_wrapped(one->sentence, column, column);
+    for (size_t j = 0; j < lines && j < EVIDENCE_SHOWN; j++) {
+        problem_print_wrapped(one->evidence.at[j], printf("           "), column + 4);
+    }
+    if (lines > EVIDENCE_SHOWN) {
+        printf("           and %zu more\n", lines - EVIDENCE_SHOWN);
+    }
+    if (one->next[0] == '\0') {
+        return;
+    }
+    const char *command = strstr(one->next, "hearsay force-leave ");
+    column = printf("         next: ");
+    if (command != NULL && command > one->next && command[-1] == ' ') { /* people copy it, so it gets a line of its own */
+        char *before = must(strndup(one->next, (size_t)(command - 1 - one->next)));
+        problem_print_wrapped(before, column, column);
+        printf("%*s%s\n", column, "", command);
+        free(before);
+    } else {
+        problem_print_wrapped(one->next, column, column);
     }
 }
 
@@ -101,7 +119,8 @@ void findings_json(const struct findings *f, struct text *items)
             json_item_str(&evidence, one->evidence.at[j]);
         }
         json_item(items, FIELDS(field_str("severity", words[one->severity]), field_str("kind", one->kind),
-                                field_str("finding", one->sentence), field_list("evidence", &evidence), field_str("next", one->next)));
+                                field_str("finding", one->sentence), field_list("evidence", &evidence), field_str("next", one->next),
+                                FIELD_IF(one->incident >= 0, field_int("incident", one->incident))));
         text_deinit(&evidence);
     }
 }
@@ -112,6 +131,7 @@ void findings_free(struct findings *f)
         free(f->at[i].next);
         free(f->at[i].sentence);
         lists_free_words(&f->at[i].evidence);
+        lists_free_words(&f->at[i].about);
     }
     free(f->at);
 }

@@ -19,6 +19,9 @@ struct finding {
     char *sentence;
     struct words evidence; /* lines */
     size_t number;         /* in the order in which they were found */
+    struct words about;    /* the names of the members at which doctor has seen it */
+    const struct shared_problem *report; /* or the problem that members report */
+    int incident;                        /* the index of the one that explains it, or -1 */
 };
 
 struct findings {
@@ -32,11 +35,13 @@ struct finding *findings_add(struct findings *f, enum severity severity, const c
 /* Appends a name, quoted for the shell, to the command with which `next` ends. Returns finding. */
 struct finding *finding_name(struct finding *finding, const char *name);
 void finding_show(struct finding *finding, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The findings from this index on are about this member. */
+void findings_about(struct findings *f, size_t from, const char *name);
 /* Worst first, otherwise as found. */
 void findings_sort(struct findings *f);
 /* Problems and warnings; notes do not count. */
 size_t findings_serious(const struct findings *f);
-void findings_print(const struct findings *f, bool has_colour);
+void finding_print(const struct finding *one, bool has_colour);
 /* Appends them as items of a JSON list. */
 void findings_json(const struct findings *f, struct text *items);
 void findings_free(struct findings *f);

@@ -29,6 +29,9 @@ static inline bool inspection_is_seen(const struct inspection *i)
     return i->has_connected && i->status == HEARSAY_INSPECT_DONE;
 }
 
+/* The wire has only a text for the reason. */
+#define INSPECTION_OUTSIDE "allowed_networks"
+bool inspection_is_refused_for(const struct inspection *i, const char *reason);
 /* A ping was answered: after rtt_us, by somebody whose wall clock then showed clock_ms (0: it did not say). */
 void inspection_take_ack(struct inspection *i, uint64_t rtt_us, uint64_t clock_ms);
 /* One sentence about what went wrong and what to try next, or "" when all is well. */

@@ -95,18 +95,48 @@ struct problem_set problem_set_copy(const struct problem_set *set)
     return copy;
 }
 
-void problem_set_json(const struct problem_set *set, struct text *items)
+int problem_explained_by(const struct shared_problem *p, const struct incidents *incidents)
+{
+    int index = 0;
+    for (size_t n = 0; n < PROBLEM_SET_NAMES && p->nodes[n] != NULL && index >= 0; n++) {
+        index = incidents_explain(incidents, p->id, p->nodes[n], p->about);
+    }
+    return index;
+}
+
+void problem_set_symptoms(const struct problem_set *set, const struct incidents *incidents, const char *member, struct text *lines)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        const struct shared_problem *p = &set->at[i];
+        enum fact_kind kind = evidence_kind(p->id);
+        bool is_of_reporter = kind == FACT_OTHER && evidence_find(incidents->evidence, p->about) == NOBODY; /* a file, a setting */
+        if (kind == FACT_ABSENCE || strcmp(p->id, "service-down") == 0) {
+            continue;
+        }
+        for (size_t n = 0; n < PROBLEM_SET_NAMES && p->nodes[n] != NULL; n++) {
+            const char *subject = is_of_reporter ? p->nodes[n] : evidence_subject(kind, p->nodes[n], p->about);
+            if (strcmp(subject, member) == 0 && incidents_explain(incidents, p->id, p->nodes[n], p->about) < 0) {
+                conclusion_add(lines, "%s reports %s: %s", p->nodes[n], p->id, p->text);
+                break;
+            }
+        }
+    }
+}
+
+void problem_set_json(const struct problem_set *set, const struct incidents *incidents, struct text *items)
 {
     for (size_t i = 0; i < set->count; i++) {
         const struct shared_problem *p = &set->at[i];
         struct text nodes = {0};
+        int incident = problem_explained_by(p, incidents);
         for (size_t n = 0; n < PROBLEM_SET_NAMES && p->nodes[n] != NULL; n++) {
             json_item_str(&nodes, p->nodes[n]);
         }
         json_item(items, FIELDS(field_str("id", p->id), field_str("severity", p->is_critical ? "critical" : "warning"),
                                 field_bool("blocks_readiness", p->blocks_readiness), field_str("about", p->about),
                                 field_int("since_ms", p->since_ms), field_str("text", p->text), field_str("remedy", p->remedy),
-                                field_list("nodes", &nodes), field_uint("node_count", p->node_count)));
+                                field_list("nodes", &nodes), field_uint("node_count", p->node_count),
+                                FIELD_IF(incident >= 0, field_int("incident", incident))));
         text_deinit(&nodes);
     }
 }

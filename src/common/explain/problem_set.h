@@ -6,7 +6,7 @@
 #ifndef HEARSAY_RPC_PROBLEM_SET_H
 #define HEARSAY_RPC_PROBLEM_SET_H
 
-#include "common/text.h"
+#include "common/explain/incidents.h"
 
 #define PROBLEM_SET_MAX 256 /* of each severity */
 #define PROBLEM_SET_NAMES 8 /* for each problem */
@@ -28,8 +28,12 @@ struct problem_set {
 /* Adds a member's list. Times move from the member's clock to unix_ms. False if the list cannot be read. */
 bool problem_set_add(struct problem_set *set, const char *member, struct hearsay_bytes list, uint64_t unix_ms);
 struct problem_set problem_set_copy(const struct problem_set *set);
+/* The index of the incident that explains the problem for all who report it, or -1. */
+int problem_explained_by(const struct shared_problem *p, const struct incidents *incidents);
+/* Appends a line for each problem of this member that no incident explains. */
+void problem_set_symptoms(const struct problem_set *set, const struct incidents *incidents, const char *member, struct text *lines);
 /* Appends the problems as items of a JSON list. */
-void problem_set_json(const struct problem_set *set, struct text *items);
+void problem_set_json(const struct problem_set *set, const struct incidents *incidents, struct text *items);
 void problem_set_deinit(struct problem_set *set);
 
 #endif

@@ -113,3 +113,57 @@ void recall_free(struct recall *recall)
     free(recall->at);
     free(recall->observers);
 }
+
+/* ---- records as facts ---- */
+
+static void add_record(struct evidence *e, const struct recall_record *one)
+{
+    static const struct {
+        const char *event, *reason; /* NULL = any */
+        enum fact_kind kind;
+        enum hearsay_status status; /* HEARSAY_NONE = unchanged */
+    } meanings[] = {
+        {"member-join", NULL, FACT_BACK, HEARSAY_ALIVE},
+        {"member-suspect", NULL, FACT_SILENT, HEARSAY_SUSPECT},
+        {"member-alive", NULL, FACT_REFUTED, HEARSAY_ALIVE},
+        {"member-failed", NULL, FACT_FAILED, HEARSAY_FAILED},
+        {"member-failed", "process-gone", FACT_REFUSED, HEARSAY_FAILED},
+        {"member-learned", NULL, FACT_OTHER, HEARSAY_FAILED},
+        {"member-leave", NULL, FACT_OTHER, HEARSAY_LEFT},
+        {"member-leave", "leave-intent", FACT_REMOVED, HEARSAY_LEFT},
+        {"member-leave", "goodbye", FACT_GOODBYE, HEARSAY_LEFT},
+        {"note", "paused", FACT_PAUSED, HEARSAY_NONE},
+    };
+    const struct story_record *r = &one->record;
+    struct fact fact = {FACT_OTHER, evidence_party(e, one->observer), e->focus, (int64_t)r->at_ms, (int64_t)r->at_ms, .count = 1, .total = 1};
+    for (size_t i = 0; i < sizeof meanings / sizeof meanings[0]; i++) {
+        if (strcmp(r->event, meanings[i].event) != 0 || (meanings[i].reason != NULL && strcmp(r->reason, meanings[i].reason) != 0)) {
+            continue;
+        }
+        fact.kind = meanings[i].kind;
+        fact.first_ms -= fact.kind == FACT_PAUSED ? (uint32_t)r->own_pause_ms : 0;
+        evidence_add(e, fact);
+        if (meanings[i].status != HEARSAY_NONE) {
+            e->parties[e->focus].status = meanings[i].status;
+            e->parties[e->focus].since_ms = fact.last_ms;
+        }
+    }
+    if (strcmp(r->event, "problem") == 0 || strcmp(r->stream, "refused") == 0) {
+        fact.kind = r->stream[0] == '\0' ? evidence_kind(r->reason) : FACT_REFUSED;
+        evidence_add(e, fact);
+    }
+}
+
+struct evidence *recall_as_evidence(const struct recall *recall, const char *name, int64_t now_ms)
+{
+    struct evidence *e = evidence_create("", now_ms);
+    e->focus = evidence_party(e, name);
+    e->parties[e->focus].status = recall->count > 0 ? HEARSAY_ALIVE : HEARSAY_NONE;
+    e->parties[e->focus].reply = recall->is_silent ? REPLY_MISSING : REPLY_UNKNOWN;
+    for (size_t i = 0; i < recall->count; i++) {
+        if (strcmp(recall->at[i].record.name, name) == 0) {
+            add_record(e, &recall->at[i]);
+        }
+    }
+    return e;
+}

@@ -6,6 +6,7 @@
 #ifndef HEARSAY_RPC_RECALL_H
 #define HEARSAY_RPC_RECALL_H
 
+#include "common/explain/evidence.h"
 #include "common/explain/story.h"
 #include "core/diagnosis/diagnosis.h"
 
@@ -29,7 +30,7 @@ void recall_add(struct recall *recall, const char *name, struct hearsay_bytes fr
 /* Sorts the records by time. If none is about the member, the others' pauses explain nothing and are dropped. */
 void recall_finish(struct recall *recall, const char *name);
 void recall_free(struct recall *recall);
-/* recall_verdict.c: what all of it amounts to, in a few sentences. */
-void recall_verdict(const struct recall *recall, const char *name, char *out, size_t size);
+/* The evidence about this member in the sorted records, for agents that cannot collect facts: Serf, and releases before 0.5.0. */
+struct evidence *recall_as_evidence(const struct recall *recall, const char *name, int64_t now_ms);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * A flight recorder's records in plain sentences, and what they amount to. It knows nothing of where they came from.
+ * A flight recorder's records in plain sentences. It knows nothing of where they came from.
  */
 #ifndef HEARSAY_RPC_STORY_H
 #define HEARSAY_RPC_STORY_H
@@ -28,10 +28,6 @@ struct story_place story_place(struct story_record *record, const char *name, si
 
 /* One record as a sentence. */
 void story_sentence(const struct story_record *record, char *out, size_t size);
-/* Does the record replace what earlier ones said about reaching the member? */
-bool story_tells_of_path(const struct story_record *record);
-/* What all of them amount to. count > 0. */
-void story_diagnosis(const struct story_record *records, size_t count, char *out, size_t size);
 /* Reads the map of evidence that RPC sends. copy makes a string of what a member wrote. */
 typedef void story_copy(char *out, size_t size, struct hearsay_bytes text);
 void story_read_cause(struct reader *r, struct story_record *record, story_copy *copy);

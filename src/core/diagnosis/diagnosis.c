@@ -87,7 +87,68 @@ static bool put_json(struct buffer *out, const char *pattern, const char *const 
     return is_good;
 }
 
-bool diagnosis_write_problems(const struct diagnosis *d, uint64_t unix_ms, struct buffer *out)
+#define SIGHTING_WORD(kind, word, series_s) word,
+#define FACT_NUMBER(number) fact_number((char[24]){0}, number)
+#define FACTS_BYTES_MAX (HEARSAY_REPORT_MAX / 2)
+#define FACT_SITE_BYTES 128
+
+static const char *fact_number(char out[24], uint64_t number)
+{
+    print_number(&(struct printer){out, 24}, number, 10);
+    return out;
+}
+
+static bool put_sightings(const struct sightings *s, uint64_t now, size_t rows, struct buffer *out)
+{
+    static const char *const words[] = {SIGHTINGS(SIGHTING_WORD)};
+    bool is_good = true;
+    for (size_t kind = 0, count = 0; kind < SIGHTING_KINDS; kind++) {
+        size_t end = count + rows / 4 < rows ? count + rows / 4 : rows; /* no kind crowds out the others */
+        for (uint32_t i = s->count; i-- > 0 && count < end && out->size < FACTS_BYTES_MAX;) {
+            const struct dossier *member = s->places[i].dossier;
+            const struct sighting *seen = &member->seen[kind];
+            if (seen->total > 0) {
+                is_good &= put_json(out, "?[\"?\",\"?\",?,?,?,?,\"?\"]",
+                                    (const char *[]){count++ == 0 ? "" : ",", words[kind], member->name,
+                                                     FACT_NUMBER((now - seen->first_us) / 1000), FACT_NUMBER((now - seen->last_us) / 1000),
+                                                     FACT_NUMBER(seen->count), FACT_NUMBER(seen->total),
+                                                     kind == SIGHTING_EVICTED && member->evicted_by != NULL ? member->evicted_by : ""});
+            }
+        }
+    }
+    return is_good;
+}
+
+/* This node, and the members that it misses. An exchange of lists soon leaves those out. */
+static bool put_whereabouts(const struct hearsay_node *node, uint64_t now, size_t rows, struct buffer *out)
+{
+    struct hearsay_member m;
+    bool is_good = true;
+    for (size_t position = 0, count = 0; count < rows && out->size < FACTS_BYTES_MAX && hearsay_next_member(node, &position, &m);) {
+        if (m.is_self || m.status == HEARSAY_FAILED) {
+            char address[HEARSAY_ADDRESS_TEXT_MAX], site[FACT_SITE_BYTES] = "";
+            struct hearsay_bytes tag = views_site_of(node, &m);
+            bytes_copy(site, tag.data, tag.size < sizeof site ? tag.size : 0);
+            hearsay_address_text(&m.address, address, sizeof address);
+            is_good &=
+                put_json(out, "?[\"?\",\"?\",\"?\",?]",
+                         (const char *[]){count++ == 0 ? "" : ",", m.name, address, site, FACT_NUMBER((now - m.status_since_us) / 1000)});
+        }
+    }
+    return is_good;
+}
+
+bool diagnosis_write_facts(const struct hearsay_node *node, uint64_t now, size_t rows, struct buffer *out)
+{
+    struct hearsay_store_stats store;
+    hearsay_get_store_stats(node, &store);
+    const char *writes = FACT_NUMBER(store.unsettled);
+    return put_json(out, "{\"members\":[", &writes) && put_whereabouts(node, now, rows > FACTS_FOR_MEMBERS ? rows : 1, out) &&
+           put_json(out, "],\"seen\":[", &writes) && put_sightings(views_sightings(node), now, rows, out) &&
+           put_json(out, "],\"writes\":?}", &writes);
+}
+
+bool diagnosis_write_problems(const struct diagnosis *d, uint64_t unix_ms, size_t rows, struct buffer *out)
 {
     char ms[24];
     buffer_clear(out);
@@ -102,5 +163,6 @@ bool diagnosis_write_problems(const struct diagnosis *d, uint64_t unix_ms, struc
                              p->kind->blocks_readiness ? "true" : "false", p->about, ms, p->text, p->kind->remedy});
     }
     print_number(&(struct printer){ms, sizeof ms}, unix_ms, 10);
-    return put_json(out, "],\"time_ms\":?,\"ready\":?}\n", (const char *[]){ms, is_ready ? "true" : "false"}) && is_good;
+    is_good &= put_json(out, "],\"facts\":", &d->name) && diagnosis_write_facts(d->node, d->now, rows, out);
+    return put_json(out, ",\"time_ms\":?,\"ready\":?}\n", (const char *[]){ms, is_ready ? "true" : "false"}) && is_good;
 }

@@ -6,7 +6,7 @@
 #ifndef HEARSAY_DIAGNOSIS_DIAGNOSIS_H
 #define HEARSAY_DIAGNOSIS_DIAGNOSIS_H
 
-#include "core/base/memory.h"
+#include "core/turn/sightings.h"
 #include <hearsay/problems.h>
 
 #define VITALS_QUERY "hearsay-vitals"
@@ -56,7 +56,11 @@ struct diagnosis {
 #define DIAGNOSIS_ANSWER_MAX 4096
 bool diagnosis_answer(const struct diagnosis *d, const struct hearsay_event *event, uint8_t out[DIAGNOSIS_ANSWER_MAX], size_t *size);
 /* The document "problems" of a node without an agent, as JSON. False if memory is out. */
-bool diagnosis_write_problems(const struct diagnosis *d, uint64_t unix_ms, struct buffer *out);
+bool diagnosis_write_problems(const struct diagnosis *d, uint64_t unix_ms, size_t rows, struct buffer *out);
+/* Appends the value of that document's field "facts", with at most so many rows; doc/problems.md describes it. False if memory is out. */
+#define FACTS_FOR_MEMBERS 48 /* all members answer at once, in small pages */
+#define FACTS_MAX 1024
+bool diagnosis_write_facts(const struct hearsay_node *node, uint64_t now, size_t rows, struct buffer *out);
 struct vital diagnosis_vitals(const struct hearsay_node *node);
 /* An array: the version, then the figures in their order. Returns the size. */
 size_t diagnosis_put_vitals(const struct vital *vital, uint8_t *out, size_t size);

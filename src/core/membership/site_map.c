@@ -29,6 +29,11 @@ void site_map_deinit(struct site_map *map, const struct hearsay_allocator *memor
     memory_free(memory, map->census);
 }
 
+bool site_map_is_tag(const struct site_map *map, struct hearsay_bytes key)
+{
+    return (bytes_hash(key, SITE_SEED) | 1) == map->tag;
+}
+
 uint32_t site_map_site(const struct site_map *map, const struct identity *identity)
 {
     struct reader r;
@@ -39,7 +44,7 @@ uint32_t site_map_site(const struct site_map *map, const struct identity *identi
     for (; count > 0 && !r.is_bad; count--) {
         struct hearsay_bytes key = msgpack_get_raw(&r);
         struct hearsay_bytes value = msgpack_get_raw(&r);
-        if (!r.is_bad && value.size > 0 && (bytes_hash(key, SITE_SEED) | 1) == map->tag) {
+        if (!r.is_bad && value.size > 0 && site_map_is_tag(map, key)) {
             return (uint32_t)bytes_hash(value, SITE_SEED) | 1;
         }
     }

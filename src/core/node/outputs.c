@@ -7,6 +7,7 @@
 #include "core/diagnosis/diagnosis.h"
 #include "core/node/node.h"
 
+#define DOCUMENT_KEPT_MS 500
 #define CHECK_EVERY_MS 1000 /* and one more for each member */
 
 struct hearsay_problems *hearsay_node_problems(struct hearsay_node *node)
@@ -19,13 +20,17 @@ size_t hearsay_metrics(const struct hearsay_node *node, char *text, size_t size)
     return metrics_print(node, node->problems, text, size);
 }
 
-/* Another asker's first page may come in between. The pages still fit together unless a problem has changed. */
+/* Another asker's first page may come in between. It gets the same document for a moment, so that the pages fit together. */
 static struct hearsay_bytes read_document(void *context, struct hearsay_bytes name, uint64_t stamp, uint64_t page)
 {
     const struct diagnosis *d = context;
-    struct buffer *document = (struct buffer *)(uintptr_t)&d->node->document;
+    struct hearsay_node *node = (struct hearsay_node *)(uintptr_t)d->node;
+    struct buffer *document = &node->document;
+    bool is_due = page == 0 && d->now >= node->document_until;
+    node->document_until = is_due ? d->now + turn_ms(DOCUMENT_KEPT_MS) : node->document_until;
     (void)stamp;
-    if (page == 0 && !diagnosis_write_problems(d, d->node->wall_ms == 0 ? MEMBERS_PAST_MS : node_wall_ms(d->node), document)) {
+    if (is_due &&
+        !diagnosis_write_problems(d, d->node->wall_ms == 0 ? MEMBERS_PAST_MS : node_wall_ms(d->node), FACTS_FOR_MEMBERS, document)) {
         buffer_deinit(document);
     }
     return bytes_equal(name, bytes_of_string("problems")) ? buffer_bytes(document) : bytes_of(NULL, 0);

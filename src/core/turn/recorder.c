@@ -11,7 +11,7 @@ struct recorder_entry {
 
 void recorder_init(struct recorder *r, const struct hearsay_allocator *memory, uint32_t capacity)
 {
-    *r = (struct recorder){.memory = memory, .capacity = capacity};
+    *r = (struct recorder){.memory = memory, .capacity = capacity, .sightings = {.memory = memory, .most = capacity}};
 }
 
 void recorder_deinit(struct recorder *r)
@@ -22,6 +22,7 @@ void recorder_deinit(struct recorder *r)
     memory_free(r->memory, r->entries);
     r->entries = NULL;
     r->count = 0;
+    sightings_deinit(&r->sightings);
 }
 
 static bool reserve_ring(struct recorder *r)
@@ -37,6 +38,7 @@ void recorder_note(struct recorder *r, uint64_t at_us, enum hearsay_event_type t
     if (!reserve_ring(r)) {
         return;
     }
+    sightings_on_record(&r->sightings, at_us, type, name, cause);
     size_t name_size = strlen(name) + 1;
     size_t accuser_size = cause->accuser == NULL ? 0 : strlen(cause->accuser) + 1;
     struct recorder_entry *e = memory_resize(r->memory, NULL, sizeof *e + name_size + accuser_size);

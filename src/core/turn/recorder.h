@@ -6,13 +6,13 @@
 #ifndef HEARSAY_TURN_RECORDER_H
 #define HEARSAY_TURN_RECORDER_H
 
-#include "core/base/memory.h"
-#include <hearsay/hearsay.h>
+#include "core/turn/sightings.h"
 
 struct recorder {
     const struct hearsay_allocator *memory;
     struct recorder_entry **entries; /* ring of separately allocated records */
     uint32_t capacity, count, oldest;
+    struct sightings sightings;
 };
 
 void recorder_init(struct recorder *r, const struct hearsay_allocator *memory, uint32_t capacity);

@@ -5,7 +5,7 @@
 import { VIEWS, bind, go, isFound, place, startAddress } from "./address.js";
 import { read, repeat } from "./ask.js";
 import { refreshDetail, showDetail } from "./detail.js";
-import { agentTime, at, bytes, chips, endpoint, facts, loaded, make, patch, setAgentTime, short, sparkline, statusOf, tagsOf } from "./draw.js";
+import { agentTime, at, bytes, chips, endpoint, facts, loaded, make, patch, setAgentTime, short, sparkline, statusOf, tagsOf, troubles } from "./draw.js";
 import { refreshKeys, wantMoreKeys } from "./keys.js";
 import { showMap, showWord, startMap } from "./map.js";
 import { moveFocus, showMembers } from "./members.js";
@@ -16,7 +16,7 @@ import { inShort, showStore } from "./store.js";
 import { refreshEarlier, refreshTimeline, showDiagnoses, showTimeline } from "./timeline.js";
 
 const STATUSES = ["failed", "suspect", "leaving", "alive", "left"];
-const state = { members: [], problems: null, store: null }; // an agent lists at least itself, so no members means no answer yet
+const state = { members: [], problems: null, statements: 0, store: null }; // an agent lists at least itself, so no members means no answer yet
 const FEW = 16; // so many members leave room for the map below them
 const HISTORY = 90;
 const history = { in: [], out: [], rumours: [], repairs: [] };
@@ -28,7 +28,7 @@ const update = {
   members: repeat(refreshMembers, 10000),
   events: repeat(async () => onEvents(await refreshTimeline()), 1000),
   earlier: repeat(() => refreshEarlier(state.members), 500),
-  problems: repeat(async () => { state.problems = await refreshProblems(state.members); showHealth(); }, 2000),
+  problems: repeat(refreshTroubles, 2000),
   detail: repeat(() => refreshDetail(state.members), 2000),
   services: repeat(refreshServices, 3000),
   keys: repeat(async () => place.view === "store" && state.store && refreshKeys(state.store.store), 2000),
@@ -104,13 +104,22 @@ function remember(s) {
   return rates;
 }
 
+async function refreshTroubles() {
+  const causes = () => JSON.stringify([...troubles].map(([name, one]) => [name, one.cause])), known = causes();
+  Object.assign(state, await refreshProblems(state.members));
+  showHealth();
+  if (causes() !== known) show();
+}
+
 // Needs both the status and the problems.
 function showHealth() {
   if (before === null || state.problems === null || document.body.classList.contains("is-stale")) return;
   const isReady = !state.problems.some((problem) => problem.blocks_readiness && problem.nodes?.includes(before.name) !== false);
-  const isHealthy = isReady && before.health_score === 0;
-  at("tile-health").textContent = isHealthy ? "healthy" : isReady ? `score ${before.health_score}` : "not ready";
-  at("tile-health").className = `value ${isHealthy ? "alive" : "suspect"}`;
+  const isApart = [...troubles.values()].some((one) => one.cause === "partition");
+  const fault = [!isReady && "not ready", troubles.get(before.name)?.cause, before.health_score > 0 && `score ${before.health_score}`].find(Boolean);
+  at("tile-health").textContent = fault ?? (isApart ? "ready" : "healthy");
+  at("tile-health").className = `value ${fault ? "suspect" : ""}${fault || isApart ? "" : "alive"}`;
+  if (state.store) refreshStore(state.store);
 }
 
 async function refreshStatus() {
@@ -121,7 +130,7 @@ async function refreshStatus() {
   state.store = s.store && await read("/v1/store", 5000); // first all that is asked, then all that is drawn, at once
   const rates = remember(s);
   patch(at("node"), [s.name]);
-  document.title = `${state.problems?.length > 0 ? `(${state.problems.length}) ` : ""}${s.name} · hearsay`;
+  document.title = `${state.statements > 0 ? `(${state.statements}) ` : ""}${s.name} · hearsay`;
   at("badges").replaceChildren(make("span", "badge", `hearsay ${s.version}`),
     make("span", `badge ${s.encrypted ? "good" : "warn"}`, s.encrypted ? "encrypted" : "not encrypted"), s.leaving ? make("span", "badge warn", "leaving") : "");
   showHealth();

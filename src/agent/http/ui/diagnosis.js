@@ -4,7 +4,7 @@
 // changed and once more when all have heard of it, one question at a time.
 
 import { read } from "./ask.js";
-import { agentTime } from "./draw.js";
+import { agentTime, troubles } from "./draw.js";
 
 const MOST = 200, SETTLED_MS = 15000;
 const known = new Map();
@@ -12,7 +12,7 @@ let queue = Promise.resolve();
 
 // The diagnosis, or "" until it has arrived. Whoever draws it looks again soon anyway.
 export function diagnosisOf(member) {
-  const first = `${member.status} ${member.incarnation} ${member.name}`, key = agentTime() - member.since_ms < SETTLED_MS ? first : `settled ${first}`;
+  const first = `${member.status} ${member.incarnation} ${troubles.get(member.name)?.cause} ${member.name}`, key = agentTime() - member.since_ms < SETTLED_MS ? first : `settled ${first}`;
   if (!known.has(key) && !document.hidden) {
     if (known.size >= MOST) known.delete(known.keys().next().value);
     known.set(key, "");

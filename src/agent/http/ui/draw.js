@@ -104,8 +104,11 @@ export const milliseconds = (ms) => (ms === undefined ? "" : ms < 0.005 ? "0 ms"
 export const brief = (ms) => `${Number(ms.toPrecision(2))} ms`; /* of round numbers */
 export const endpoint = (m) => (m.addr.includes(":") ? `[${m.addr}]:${m.port}` : `${m.addr}:${m.port}`);
 // What the member says of itself, as long as it is known.
+// The worst open incident or problem of each member, by name. problems.js fills it in.
+export const troubles = new Map();
 export const healthOf = (m) => {
-  const h = m.health;
+  const h = m.health, trouble = troubles.get(m.name);
+  if (trouble) return make("span", `status ${trouble.severity}`, trouble.cause);
   if (!h || m.status !== "alive") return make("span", "dim", "–");
   const one = make("span", `status ${h.score === 0 ? "alive" : "suspect"}`, h.score === 0 ? "ok" : `score ${h.score}`);
   one.title = `${h.pauses} pauses (${Math.round(h.paused_ms / 1000)} s), ${h.probes_failed} probes failed, ${h.waiting} rumours waiting, reported ${age(0, h.age_ms)} ago`;

@@ -3,7 +3,7 @@
 // The table of members. A row is made anew only when what it shows has changed, so that a thousand of them cost little.
 
 import { place } from "./address.js";
-import { age, at, endpoint, healthOf, link, make, milliseconds, patch, tagsOf, titled } from "./draw.js";
+import { age, at, endpoint, healthOf, link, make, milliseconds, patch, tagsOf, titled, troubles } from "./draw.js";
 
 const ORDER = ["failed", "suspect", "leaving", "alive", "left", "none"];
 const columns = [
@@ -46,7 +46,7 @@ function cells(m) {
 }
 
 function rowOf(m, selected) {
-  const shown = JSON.stringify([m.status, m.health?.score, m.health?.pauses, m.rtt_ms?.toPrecision(2), m.addr, m.port, age(m.since_ms), m.tags]);
+  const shown = JSON.stringify([m.status, troubles.get(m.name)?.cause, m.health?.score, m.health?.pauses, m.rtt_ms?.toPrecision(2), m.addr, m.port, age(m.since_ms), m.tags]);
   let row = rows.get(m.name);
   if (!row) {
     row = { line: make("tr"), shown: "" };

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 //
-// The head of the page: whether the agent answers, and the problems of all members. The page itself decides nothing about the cluster.
+// The head of the page: whether the agent answers, and the incidents and problems of all members. The page itself decides nothing about the cluster.
 
 import { read } from "./ask.js";
-import { advice, age, at, link, make, moment, patch, prose, since } from "./draw.js";
+import { advice, age, at, link, make, moment, patch, prose, since, troubles } from "./draw.js";
 
 const PATIENCE_MS = 4000; // one request that fails is no silence
 let answeredAt = 0;
@@ -42,15 +42,36 @@ function lineOf(problem, members) {
     since(problem.since_ms));
 }
 
-// Returns the problems, the critical ones first.
+function lineOfIncident({ severity, text, proof, remedy, members, since_ms }) {
+  return make("li", "", make("span", `status ${severity}`, severity),
+    make("span", "", make("strong", "", ...prose(text)), " ", ...prose(proof), " ", make("span", "dim remedy", ...advice(remedy)), " ", link("Show", { member: members[0] }, "link more")),
+    since(since_ms));
+}
+
+// Later entries win.
+function noteTroubles(incidents, problems, silent) {
+  troubles.clear();
+  for (const { name } of silent) troubles.set(name, { severity: "warning", cause: "no answer" });
+  for (const { id, severity, nodes = [] } of problems.filter((one) => one.blocks_readiness)) {
+    for (const name of nodes) troubles.set(name, { severity, cause: id });
+  }
+  for (const incident of incidents.filter((one) => !one.is_over).reverse()) {
+    for (const name of incident.members) troubles.set(name, incident);
+  }
+}
+
+// Returns all problems, and the number of statements that the page makes of them.
 export async function refreshProblems(members) {
-  const { problems, silent = [], omitted } = await read(`/v1/problems${document.hidden ? "" : "?all"}`); // a hidden tab does not ask the cluster
-  const notes = [...(omitted > 0 ? [`${omitted} more problems are not shown.`] : []), ...(silent.length > 0 ? [silenceOf(silent)] : [])];
-  patch(at("problem-count"), [problems.length === 0 ? "no problems" : problems.length === 1 ? "1 problem" : `${problems.length} problems`]);
-  at("problem-count").className = `badge ${problems.length === 0 ? "good" : problems[0].severity === "critical" ? "bad" : "warn"}`;
-  at("problems").hidden = problems.length + notes.length === 0;
-  at("problems").className = `notice ${problems[0]?.severity ?? "none"}`;
-  patch(at("problems"), [...problems.map((problem) => lineOf(problem, members)),
+  const { problems, incidents = [], silent = [], omitted } = await read(`/v1/problems${document.hidden ? "" : "?all"}`); // a hidden tab does not ask the cluster
+  const [rest, unheard] = [problems, silent].map((list) => list.filter((one) => one.incident === undefined));
+  const notes = [...(omitted > 0 ? [`${omitted} more problems are not shown.`] : []), ...(unheard.length > 0 ? [silenceOf(unheard)] : [])];
+  const shown = [...incidents, ...rest], worst = ["critical", "warning"].find((severity) => shown.some((one) => one.severity === severity)) ?? "none";
+  noteTroubles(incidents, rest, unheard);
+  patch(at("problem-count"), [`${shown.length || "no"} ${shown.length === 1 ? "problem" : "problems"}`]);
+  at("problem-count").className = `badge ${{ critical: "bad", warning: "warn", none: unheard.length > 0 ? "" : "good" }[worst]}`;
+  at("problems").hidden = shown.length + notes.length === 0;
+  at("problems").className = `notice ${worst}`;
+  patch(at("problems"), [...incidents.map(lineOfIncident), ...rest.map((problem) => lineOf(problem, members)),
     ...notes.map((note) => make("li", "", make("span", "status none", "unknown"), make("span", "", ...prose(note))))]);
-  return problems;
+  return { problems, statements: shown.length };
 }

@@ -3,19 +3,24 @@
 // The shared store as this node has it, and what it knows of the other holders: do our roots agree, what did repairs move.
 
 import { isFound } from "./address.js";
-import { age, at, bytes, clock, facts, link, loaded, make, patch, short } from "./draw.js";
+import { age, at, bytes, clock, facts, link, loaded, make, patch, short, troubles } from "./draw.js";
 
 const FRESH_S = 60;
+const BEHIND = /^(disk-|store-|partition|frozen|host-silent|process-gone|wrong-)/; // a replica in such trouble misses writes
+const isBehind = (name) => BEHIND.test(troubles.get(name)?.cause ?? "");
 
 // Epochs are seconds since 1970; a root is of an epoch some seconds old by nature.
 export function agreement(peer, store) {
   const behind = store.root_epoch - peer.equal_epoch;
+  if (isBehind(peer.name)) return ["suspect", troubles.get(peer.name).cause];
+  if (peer.up && isBehind(store.name)) return ["suspect", "this node is behind"];
+  if (peer.up && peer.equal_epoch > 0 && peer.said?.root_epoch > peer.equal_epoch) return ["", "differed at the last comparison"];
   return !peer.up ? ["left", "offline"] : peer.equal_epoch === 0 ? ["", "not compared yet"]
     : behind <= FRESH_S ? ["alive", `equal ${age(peer.equal_epoch * 1000)} ago`] : ["suspect", `last equal ${age(peer.equal_epoch * 1000)} ago`];
 }
 
 export function inShort(store, peers) {
-  const found = peers.filter((p) => p.up).map((p) => agreement(p, store)[0]), equal = found.filter((one) => one === "alive").length;
+  const found = peers.filter((p) => p.up || isBehind(p.name)).map((p) => agreement(p, store)[0]), equal = found.filter((one) => one === "alive").length;
   return { up: found.length, equal, status: found.includes("suspect") ? "suspect" : equal === found.length ? "alive" : "" }; // "": some are not compared yet
 }
 

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See incident_json.h.
+ */
+#include "common/explain/incident_json.h"
+
+#include "common/rpc/json.h"
+
+#define AGE_MAX_MS (INT64_C(1) << 48)
+
+static int64_t number_of(const json_t *value, int64_t most)
+{
+    json_int_t number = json_integer_value(value);
+    return number < 0 || number > most ? 0 : number;
+}
+
+static const char *text_of(const json_t *value)
+{
+    return json_is_string(value) ? json_string_value(value) : "";
+}
+
+static void read_sighting(struct evidence *e, uint32_t observer, const json_t *row, int64_t written_ms)
+{
+    struct fact fact = {.kind = evidence_kind(text_of(json_array_get(row, 0))),
+                        .observer = observer,
+                        .first_ms = written_ms - number_of(json_array_get(row, 2), AGE_MAX_MS),
+                        .last_ms = written_ms - number_of(json_array_get(row, 3), AGE_MAX_MS),
+                        .count = (uint32_t)number_of(json_array_get(row, 4), UINT32_MAX),
+                        .total = (uint32_t)number_of(json_array_get(row, 5), UINT32_MAX),
+                        .text = text_of(json_array_get(row, 6))};
+    if (fact.kind < FACT_ABSENCE && fact.first_ms <= fact.last_ms) {
+        bool is_own = fact.kind == FACT_STARTED || fact.kind == FACT_PAUSED;
+        fact.subject = is_own ? observer : evidence_party(e, text_of(json_array_get(row, 1)));
+        evidence_add(e, fact);
+    }
+}
+
+static void read_problem(struct evidence *e, uint32_t observer, const json_t *problem, int64_t their_ms, int64_t written_ms)
+{
+    enum fact_kind kind = evidence_kind(text_of(json_object_get(problem, "id")));
+    int64_t age_ms = their_ms - number_of(json_object_get(problem, "since_ms"), AGE_MAX_MS);
+    if (kind > FACT_ABSENCE && kind != FACT_OTHER) {
+        uint32_t subject = evidence_party(e, evidence_subject(kind, e->parties[observer].name, text_of(json_object_get(problem, "about"))));
+        evidence_add(e, (struct fact){kind, observer, subject, written_ms - (age_ms > 0 ? age_ms : 0), e->now_ms, 1, 1,
+                                      .text = text_of(json_object_get(problem, "text"))});
+    }
+}
+
+void evidence_read(struct evidence *e, const char *member, const json_t *document, int64_t written_ms)
+{
+    const json_t *problems = json_object_get(document, "problems"), *facts = json_object_get(document, "facts");
+    const json_t *seen = json_object_get(facts, "seen");
+    uint32_t observer = evidence_party(e, member), writes = (uint32_t)number_of(json_object_get(facts, "writes"), UINT32_MAX);
+    for (size_t i = 0; i < json_array_size(problems) && i < FACTS_MAX && observer != NOBODY; i++) {
+        read_problem(e, observer, json_array_get(problems, i), number_of(json_object_get(document, "time_ms"), AGE_MAX_MS), written_ms);
+    }
+    for (size_t i = 0; i < json_array_size(seen) && i < FACTS_MAX; i++) {
+        read_sighting(e, observer, json_array_get(seen, i), written_ms);
+    }
+    e->writes = writes > e->writes ? writes : e->writes;
+}
+
+void evidence_read_bytes(struct evidence *e, const char *member, struct hearsay_bytes document, int64_t written_ms)
+{
+    json_t *root = json_loadb((const char *)document.data, document.size, 0, NULL);
+    evidence_read(e, member, root, written_ms);
+    json_decref(root);
+}
+
+void incidents_json(const struct incidents *all, struct text *items)
+{
+    static const char *const severities[] = {"note", "warning", "critical"};
+    const struct evidence *e = all->evidence;
+    for (const struct incident *i = all->at; i < all->at + all->count; i++) {
+        struct text members = {0}, sentence = {0}, remedy = {0};
+        for (uint32_t p = 0; p < e->party_count; p++) {
+            if (i->roles[p] == ROLE_MEMBER) {
+                json_item_str(&members, e->parties[p].name);
+            }
+        }
+        incident_sentence(e, i, &sentence);
+        incident_remedy(e, i, &remedy);
+        json_item(items, FIELDS(field_str("cause", causes[i->cause].id), field_str("severity", severities[i->weight]),
+                                field_list("members", &members), field_str_if_any("site", incident_site(e, i)),
+                                field_int("since_ms", i->since_ms), field_bool("is_over", causes[i->cause].is_over),
+                                field_str("text", sentence.data), field_str("proof", i->proof.data), field_str("remedy", remedy.data)));
+        text_deinit(&members);
+        text_deinit(&sentence);
+        text_deinit(&remedy);
+    }
+}

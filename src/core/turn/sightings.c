@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See sightings.h.
+ */
+#include "core/turn/sightings.h"
+
+#define SIGHTING_SERIES(kind, word, series_s) series_s,
+#define SIGHTED_PAUSE_MS 2000 /* a shorter pause gets nobody declared failed */
+#define SIGHTED_PINGS_MAX 128 /* older ones count half */
+
+static void free_dossier(struct sightings *s, struct dossier *dossier)
+{
+    memory_free(s->memory, dossier->evicted_by);
+    memory_free(s->memory, dossier);
+}
+
+void sightings_deinit(struct sightings *s)
+{
+    while (s->count > 0) {
+        free_dossier(s, s->places[--s->count].dossier);
+    }
+    memory_free(s->memory, s->places);
+    s->places = NULL;
+}
+
+/* Returns the place at the end of the list, to which it has moved. */
+static struct dossier_place *renew_dossier(struct sightings *s, uint32_t index)
+{
+    struct dossier_place place = s->places[index];
+    memmove(s->places + index, s->places + index + 1, (s->count - index - 1) * sizeof place);
+    s->places[s->count - 1] = place;
+    return &s->places[s->count - 1];
+}
+
+static struct dossier *find_dossier(struct sightings *s, const char *name)
+{
+    uint64_t hash = s->count == 0 ? 0 : bytes_hash(bytes_of_string(name), 0);
+    for (uint32_t i = s->count; i-- > 0;) {
+        if (s->places[i].hash == hash && bytes_equal(bytes_of_string(s->places[i].dossier->name), bytes_of_string(name))) {
+            s->changes++;
+            return i == 0 ? s->places[0].dossier : renew_dossier(s, i)->dossier;
+        }
+    }
+    return NULL;
+}
+
+static struct dossier *open_dossier(struct sightings *s, const char *name)
+{
+    struct dossier *dossier = find_dossier(s, name);
+    if (dossier != NULL || s->most < 2) {
+        return dossier;
+    }
+    if (s->count == s->most) {
+        free_dossier(s, renew_dossier(s, 1)->dossier);
+        s->count--;
+    }
+    struct dossier_place *places = memory_resize(s->memory, s->places, (s->count + 1) * sizeof *places);
+    if (places == NULL) {
+        return NULL;
+    }
+    s->places = places;
+    dossier = memory_zeros(s->memory, sizeof *dossier + strlen(name) + 1);
+    if (dossier != NULL) {
+        bytes_copy(dossier->name, name, strlen(name));
+        places[s->count++] = (struct dossier_place){bytes_hash(bytes_of_string(name), 0), dossier};
+        s->changes++;
+    }
+    return dossier;
+}
+
+static struct sighting *continue_series(struct dossier *dossier, uint64_t now, enum sighting_kind kind)
+{
+    static const uint16_t series_s[] = {SIGHTINGS(SIGHTING_SERIES)};
+    struct sighting *seen = &dossier->seen[kind];
+    if (seen->total == 0 || now - seen->last_us >= series_s[kind] * UINT64_C(1000000)) {
+        *seen = (struct sighting){.first_us = now};
+    }
+    seen->last_us = now;
+    return seen;
+}
+
+/* Returns the dossier, which may be NULL. */
+static struct dossier *count_sighting(struct dossier *dossier, uint64_t now, enum sighting_kind kind)
+{
+    if (dossier != NULL) {
+        struct sighting *seen = continue_series(dossier, now, kind);
+        seen->total = ++seen->count;
+    }
+    return dossier;
+}
+
+static void forget_sighting(struct dossier *dossier, enum sighting_kind kind)
+{
+    if (dossier != NULL) {
+        dossier->seen[kind].total = 0;
+    }
+}
+
+void sightings_add(struct sightings *s, uint64_t now, enum sighting_kind kind, const char *name)
+{
+    (void)count_sighting(open_dossier(s, name), now, kind);
+}
+
+static void sight_failure(struct sightings *s, uint64_t now, const char *name, const struct hearsay_cause *cause)
+{
+    struct dossier *dossier = count_sighting(open_dossier(s, name), now, SIGHTING_FAILED);
+    if (dossier != NULL) {
+        dossier->seen[SIGHTING_FAILED].first_us = continue_series(dossier, now, SIGHTING_SILENT)->first_us;
+    }
+    forget_sighting(dossier, SIGHTING_SILENT);
+    forget_sighting(dossier, SIGHTING_RELAYED);
+    if (cause->reason == HEARSAY_BECAUSE_GONE) {
+        (void)count_sighting(dossier, now, SIGHTING_REFUSED);
+    }
+}
+
+static void sight_note(struct sightings *s, uint64_t now, const char *name, const struct hearsay_cause *cause)
+{
+    if (cause->reason == HEARSAY_BECAUSE_PAUSED && cause->own_pause_ms >= SIGHTED_PAUSE_MS) {
+        struct dossier *dossier = count_sighting(open_dossier(s, name), now, SIGHTING_PAUSED);
+        if (dossier != NULL) {
+            dossier->seen[SIGHTING_PAUSED].first_us -= cause->own_pause_ms * UINT64_C(1000);
+        }
+    } else if (cause->reason == HEARSAY_BECAUSE_PROBE_FAILED && cause->probe.stream != HEARSAY_PATH_ANSWERED) {
+        sightings_add(s, now, SIGHTING_SILENT, name);
+    } else if (cause->reason == HEARSAY_BECAUSE_RELAYED) {
+        sightings_add(s, now, SIGHTING_RELAYED, name);
+    } else if (cause->reason == HEARSAY_BECAUSE_ANSWERED) {
+        forget_sighting(find_dossier(s, name), SIGHTING_RELAYED);
+    }
+}
+
+void sightings_on_record(struct sightings *s, uint64_t now, enum hearsay_event_type type, const char *name,
+                         const struct hearsay_cause *cause)
+{
+    if (cause->reason == HEARSAY_BECAUSE_NAME_RECLAIMED && type != HEARSAY_MEMBER_SUSPECT) {
+        sightings_add(s, now, SIGHTING_MOVED, name);
+    }
+    switch (type) {
+    case HEARSAY_MEMBER_JOIN:
+        if (cause->reason == HEARSAY_BECAUSE_SELF) {
+            sightings_add(s, now, SIGHTING_STARTED, name);
+        } else {
+            forget_sighting(count_sighting(find_dossier(s, name), now, SIGHTING_BACK), SIGHTING_SILENT);
+        }
+        break;
+    case HEARSAY_MEMBER_SUSPECT:
+        sightings_add(s, now, SIGHTING_SILENT, name);
+        break;
+    case HEARSAY_MEMBER_ALIVE:
+        forget_sighting(count_sighting(open_dossier(s, name), now, SIGHTING_REFUTED), SIGHTING_SILENT);
+        break;
+    case HEARSAY_MEMBER_FAILED:
+        sight_failure(s, now, name, cause);
+        break;
+    case HEARSAY_MEMBER_LEAVE:
+        forget_sighting(open_dossier(s, name), SIGHTING_RESTARTED);
+        if (cause->reason == HEARSAY_BECAUSE_LEAVE_INTENT) {
+            sightings_add(s, now, SIGHTING_REMOVED, name);
+        } else if (cause->reason == HEARSAY_BECAUSE_SAID_GOODBYE || cause->reason == HEARSAY_BECAUSE_SELF) {
+            sightings_add(s, now, SIGHTING_GOODBYE, name);
+        }
+        break;
+    case HEARSAY_RECORDER_NOTE:
+        sight_note(s, now, name, cause);
+        break;
+    default:
+        break;
+    }
+}
+
+void sightings_on_burst(struct sightings *s, uint64_t now, const char *name, uint32_t lost, uint32_t sent)
+{
+    if (lost == 0 || lost == sent) { /* the path is fine now, or broken */
+        forget_sighting(find_dossier(s, name), SIGHTING_PINGS);
+        return;
+    }
+    struct dossier *dossier = open_dossier(s, name);
+    if (dossier != NULL) {
+        struct sighting *pings = continue_series(dossier, now, SIGHTING_PINGS);
+        uint32_t divisor = pings->total >= SIGHTED_PINGS_MAX ? 2 : 1;
+        pings->count = pings->count / divisor + lost;
+        pings->total = pings->total / divisor + sent;
+    }
+}
+
+void sightings_on_eviction(struct sightings *s, uint64_t now, const char *name, struct hearsay_bytes by)
+{
+    struct dossier *dossier = count_sighting(open_dossier(s, name), now, SIGHTING_EVICTED);
+    if (dossier == NULL) {
+        return;
+    }
+    memory_free(s->memory, dossier->evicted_by);
+    dossier->evicted_by = by.size <= HEARSAY_NAME_MAX ? memory_zeros(s->memory, by.size + 1) : NULL;
+    if (dossier->evicted_by != NULL) {
+        bytes_copy(dossier->evicted_by, by.data, by.size);
+    }
+}
+
+void sightings_on_outsider(struct sightings *s, uint64_t now, const struct hearsay_address *host)
+{
+    struct outsider *place = s->outsiders;
+    for (struct outsider *other = place; other < s->outsiders + SIGHTINGS_OUTSIDERS; other++) {
+        if (other->host.size == 0 || address_same_host(&other->host, host)) {
+            place = other;
+            break;
+        }
+        place = other->last_us < place->last_us ? other : place;
+    }
+    *place = (struct outsider){*host, now};
+}

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The last of each kind of thing that this node saw of a member. Incidents are found from these (src/common/explain/incidents.h). They
+ * live outside the recorder's ring, which one partition can overflow. A member that never had trouble takes no memory.
+ */
+#ifndef HEARSAY_TURN_SIGHTINGS_H
+#define HEARSAY_TURN_SIGHTINGS_H
+
+#include "core/base/memory.h"
+#include <hearsay/hearsay.h>
+
+#define SIGHTINGS_OUTSIDERS 8
+#define SIGHTINGS_LOOP_RESTARTS 4 /* switching encryption on takes three */
+
+/* X(kind, word, seconds within which another one continues the series). What only few nodes know comes first: a short report keeps it. */
+#define SIGHTINGS(X)                                                                                                                       \
+    X(STARTED, "started", 0)  /* this node itself */                                                                                       \
+    X(PAUSED, "paused", 0)    /* this node itself, from first to last */                                                                   \
+    X(PINGS, "pings", 60)     /* count of total were lost, in bursts that got some answer */                                               \
+    X(RELAYED, "relayed", 0)  /* it answers only through others */                                                                         \
+    X(MUTE, "mute", 30)       /* its host accepted a connection, and nothing answered */                                                   \
+    X(REFUSED, "refused", 30) /* its host refused a connection */                                                                          \
+    X(EVICTED, "eviction", 0)                                                                                                              \
+    X(TIMED_OUT, "timed-out", 30)  /* a connection got no answer at all */                                                                 \
+    X(FAILED, "failed", 0)         /* first: it fell silent; last: the verdict */                                                          \
+    X(SILENT, "missed", 60)        /* missed probes and suspicions that it has not refuted */                                              \
+    X(RESTARTED, "restarted", 150) /* a leave begins a new series */                                                                       \
+    X(BACK, "back", 0)             /* after a failure or a leave */                                                                        \
+    X(GOODBYE, "goodbye", 0)                                                                                                               \
+    X(REMOVED, "removed", 0)                                                                                                               \
+    X(MOVED, "moved", 0)                                                                                                                   \
+    X(REFUTED, "refuted", 300)
+
+#define SIGHTING_KIND(kind, word, series_s) SIGHTING_##kind,
+enum sighting_kind { SIGHTINGS(SIGHTING_KIND) SIGHTING_KINDS };
+
+struct sighting {
+    uint64_t first_us, last_us;
+    uint32_t count, total; /* total 0 = never seen */
+};
+
+struct dossier {
+    struct sighting seen[SIGHTING_KINDS];
+    char *evicted_by; /* or NULL */
+    char name[];
+};
+
+struct sightings {
+    const struct hearsay_allocator *memory;
+    struct dossier_place {
+        uint64_t hash;
+        struct dossier *dossier;
+    } * places; /* the first is about this node; the others are ordered by their last change, oldest first */
+    uint32_t count, most;
+    uint64_t changes;
+    struct outsider {
+        struct hearsay_address host; /* size 0 = free */
+        uint64_t last_us;
+    } outsiders[SIGHTINGS_OUTSIDERS]; /* refused by allowed_networks */
+};
+
+/* A loop of restarts is over when the process has lived three times as long as its forerunners. */
+static inline bool sightings_loop_goes_on(uint64_t span_ms, uint32_t restarts, uint64_t calm_ms)
+{
+    return restarts >= SIGHTINGS_LOOP_RESTARTS && calm_ms < 3 * span_ms / (restarts - 1);
+}
+
+void sightings_deinit(struct sightings *s);
+/* All of these lose the sighting when memory is out. */
+void sightings_add(struct sightings *s, uint64_t now, enum sighting_kind kind, const char *name);
+void sightings_on_record(struct sightings *s, uint64_t now, enum hearsay_event_type type, const char *name,
+                         const struct hearsay_cause *cause);
+void sightings_on_burst(struct sightings *s, uint64_t now, const char *name, uint32_t lost, uint32_t sent);
+void sightings_on_eviction(struct sightings *s, uint64_t now, const char *name, struct hearsay_bytes by);
+void sightings_on_outsider(struct sightings *s, uint64_t now, const struct hearsay_address *host);
+
+/* Views of a node that are no public API; src/core/node/views.c has them. */
+const struct sightings *views_sightings(const struct hearsay_node *node);
+/* The value of the member's site tag. Empty if it has none. */
+struct hearsay_bytes views_site_of(const struct hearsay_node *node, const struct hearsay_member *member);
+
+#endif

@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Incidents from documents and records that the test writes: the causes that the simulator cannot inject, and what must stay unexplained.
+ */
+#include "common/explain/incident_json.h"
+#include "common/explain/recall.h"
+#include "core/base/rng.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#define NOW_MS 10000000
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+static const char *const names[] = {"n1", "n2", "n3", "n4", "n5", "10.0.0.3"};
+static struct evidence *e;
+static struct incidents found;
+static struct text said;
+
+static int begin(void **state)
+{
+    char address[32];
+    (void)state;
+    e = evidence_create("n1", NOW_MS);
+    for (uint32_t i = 0; i < 5; i++) {
+        snprintf(address, sizeof address, "10.0.0.%u:7946", i + 1);
+        evidence_place(e, evidence_party(e, names[i]), address, bytes_of_string(i < 3 ? "fra" : "ams"));
+        e->parties[i].status = HEARSAY_ALIVE;
+    }
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    incidents_deinit(&found);
+    evidence_destroy(e);
+    text_deinit(&said);
+    return 0;
+}
+
+static void is(const char *name, enum hearsay_status status, int64_t for_ms)
+{
+    e->parties[evidence_find(e, name)].status = status;
+    e->parties[evidence_find(e, name)].since_ms = NOW_MS - for_ms;
+}
+
+static void sends(const char *observer, json_t *document)
+{
+    evidence_read(e, observer, document, NOW_MS);
+    json_decref(document);
+}
+
+static void reports(const char *observer, const char *id, const char *about)
+{
+    sends(observer, json_pack("{s:[{s:s, s:s}]}", "problems", "id", id, "about", about));
+}
+
+static void saw(const char *observer, const char *word, const char *name, int ago_ms)
+{
+    sends(observer, json_pack("{s:{s:[[ssiiiis]]}}", "facts", "seen", word, name, ago_ms, ago_ms, 2, 2, ""));
+}
+
+/* The sentences of the open incidents, or the conclusion about a member. */
+static const char *judge(const char *member)
+{
+    incidents_deinit(&found);
+    text_set(&said, bytes_of("", 0));
+    e->focus = member == NULL ? NOBODY : evidence_find(e, member);
+    incidents_find(e, &found);
+    incidents_select(&found);
+    for (size_t i = 0; i < found.count && member == NULL; i++) {
+        incident_sentence(e, &found.at[i], &said);
+    }
+    if (member != NULL) {
+        incidents_conclusion(&found, &(struct text){0}, &said);
+    }
+    return said.data;
+}
+
+static void says(const char *member, const char *piece)
+{
+    if (strstr(judge(member), piece) == NULL) {
+        fail_msg("'%s' lacks '%s'", said.data, piece);
+    }
+}
+
+static void a_wrong_key_needs_an_absent_member_at_that_host(void **state)
+{
+    (void)state;
+    reports("n2", "wrong-key", "10.0.0.3");
+    reports("n2", "wrong-key", "10.9.9.9");
+    assert_string_equal(judge(NULL), "");
+    is("n3", HEARSAY_FAILED, 5000);
+    saw("n1", "refused", "n3", 5000);
+    assert_string_equal(judge(NULL), "n3 runs with another key.");
+    assert_int_equal(incidents_explain(&found, "member-failed", "n4", "n3"), 0);
+    assert_int_equal(incidents_explain(&found, "wrong-key", "n2", "10.0.0.3"), 0);
+    assert_int_equal(incidents_explain(&found, "wrong-key", "n2", "10.9.9.9"), -1);
+}
+
+static void silences_need_a_proof_and_a_common_time(void **state)
+{
+    (void)state;
+    is("n4", HEARSAY_FAILED, 600000);
+    is("n5", HEARSAY_FAILED, 5000);
+    assert_string_equal(judge(NULL), "");
+    says("n4", "No member that answered has seen why");
+    saw("n1", "timed-out", "n4", 5000);
+    saw("n2", "timed-out", "n5", 5000);
+    says(NULL, "answer on no path");
+    is("n4", HEARSAY_FAILED, 6000);
+    says(NULL, "All 2 members of site ams (n4 and n5) fell silent together");
+    assert_int_equal(incidents_explain(&found, "member-failed", "n1", "..."), 0);
+}
+
+static void an_earlier_trouble_explains_no_later_one(void **state)
+{
+    (void)state;
+    saw("n1", "eviction", "n3", 90000);
+    saw("n1", "goodbye", "n3", 90000);
+    is("n3", HEARSAY_LEFT, 90000);
+    says("n3", "n3 was evicted");
+    saw("n1", "refused", "n3", 80000);
+    saw("n1", "back", "n3", 70000);
+    saw("n2", "mute", "n3", 9000);
+    is("n3", HEARSAY_FAILED, 8000);
+    assert_string_equal(judge(NULL), "n3 is frozen.");
+    saw("n2", "removed", "n3", 1000);
+    is("n3", HEARSAY_LEFT, 1000);
+    says("n3", "n3 was removed");
+}
+
+static void bad_paths_blame_their_common_end(void **state)
+{
+    (void)state;
+    reports("n3", "large-packets-lost", "n1");
+    says(NULL, "to n1 and n3 drop");
+    reports("n2", "large-packets-lost", "n3");
+    says(NULL, "to n3 drops");
+    assert_string_equal(judge("n1"), "n1 is well.");
+    reports("n1", "large-packets-lost", "n2");
+    says("n1", "look at the network");
+}
+
+static void equal_causes_form_one_incident_and_a_member_can_have_two(void **state)
+{
+    (void)state;
+    reports("n2", "handler-failing", "user:deploy");
+    reports("n3", "handler-failing", "user:deploy");
+    reports("n3", "disk-full", "");
+    assert_string_equal(judge(NULL), "The disk of n3 is full.An event handler keeps failing on n2 and n3.");
+    assert_int_equal(incidents_explain(&found, "file-not-saved", "n3", "/data/snapshot"), 0);
+    assert_int_equal(incidents_explain(&found, "file-not-saved", "n2", "/data/snapshot"), -1);
+}
+
+static void records_of_older_agents_are_evidence(void **state)
+{
+    (void)state;
+    struct recall_record records[] = {{{1000, "member-failed", "process-gone", .name = "n3"}, .observer = "n1"},
+                                      {{9000, "member-join", "alive-message", .name = "n3"}, .observer = "n1"},
+                                      {{20000, "member-failed", "suspicion-timeout", .name = "n3"}, .observer = "n1"}};
+    const char *const conclusions[] = {"The process of n3 is gone", "and is back", "n3 has failed. No member"};
+    for (size_t i = 0; i < 3; i++) {
+        evidence_destroy(e);
+        e = recall_as_evidence(&(struct recall){.at = records, .count = i + 1}, "n3", 30000);
+        says("n3", conclusions[i]);
+    }
+}
+
+static void a_goodbye_from_before_a_restart_is_no_accusation(void **state)
+{
+    char sentence[256];
+    (void)state;
+    story_sentence(&(struct story_record){0, "note", "refuted", "n3", .accuser = "n3"}, sentence, sizeof sentence);
+    assert_non_null(strstr(sentence, "others listed us as failed or left"));
+    story_sentence(&(struct story_record){0, "note", "refuted", "n3", .accuser = "n1"}, sentence, sizeof sentence);
+    assert_non_null(strstr(sentence, "we were suspected by n1"));
+}
+
+static void any_evidence_gives_a_conclusion_and_incidents_with_members(void **state)
+{
+    struct rng rng;
+    rng_init(&rng, 1);
+    for (int round = 0; round < 3000; round++) {
+        for (int i = 0; i < round % 60; i++) {
+            struct fact f = {.kind = (enum fact_kind)rng_below(&rng, FACT_OTHER), .total = 32};
+            f.observer = (uint32_t)rng_below(&rng, 5);
+            f.subject = evidence_party(e, names[rng_below(&rng, 6)]);
+            f.last_ms = NOW_MS - (int64_t)rng_below(&rng, 40000);
+            f.first_ms = f.last_ms - (int64_t)rng_below(&rng, 40000);
+            f.count = (uint32_t)rng_below(&rng, 16);
+            evidence_add(e, f);
+            is(names[f.observer], (enum hearsay_status)rng_below(&rng, HEARSAY_FAILED + 1), NOW_MS - f.last_ms);
+        }
+        assert_string_not_equal(judge("n3"), "");
+        (void)judge(NULL);
+        for (size_t i = 0; i < found.count; i++) {
+            assert_true(found.at[i].member_count > 0);
+        }
+        end(state);
+        begin(state);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_wrong_key_needs_an_absent_member_at_that_host),
+        TEST(silences_need_a_proof_and_a_common_time),
+        TEST(an_earlier_trouble_explains_no_later_one),
+        TEST(bad_paths_blame_their_common_end),
+        TEST(equal_causes_form_one_incident_and_a_member_can_have_two),
+        TEST(records_of_older_agents_are_evidence),
+        TEST(a_goodbye_from_before_a_restart_is_no_accusation),
+        TEST(any_evidence_gives_a_conclusion_and_incidents_with_members),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
