@@ -12,6 +12,7 @@ static inline void fetch(const void *place)
 {
 #if defined(__GNUC__)
     __builtin_prefetch(place);
+    __asm__ __volatile__(""); /* or gcc takes a function that only prefetches for useless, and drops its calls */
 #else
     (void)place;
 #endif

@@ -16,7 +16,7 @@ void rng_init(struct rng *rng, uint64_t seed)
     }
 }
 
-uint64_t rng_next(struct rng *rng)
+static inline uint64_t step(struct rng *rng)
 {
     uint64_t *s = rng->s;
     uint64_t result = rotate_left(s[1] * 5, 7) * 9;
@@ -28,6 +28,20 @@ uint64_t rng_next(struct rng *rng)
     s[2] ^= t;
     s[3] = rotate_left(s[3], 45);
     return result;
+}
+
+uint64_t rng_next(struct rng *rng)
+{
+    return step(rng);
+}
+
+void rng_skip(struct rng *rng, uint64_t count)
+{
+    struct rng copy = *rng; /* stays in registers */
+    while (count-- > 0) {
+        (void)step(&copy);
+    }
+    *rng = copy;
 }
 
 uint64_t rng_below(struct rng *rng, uint64_t bound)

@@ -16,6 +16,8 @@ void rng_init(struct rng *rng, uint64_t seed);
 uint64_t rng_next(struct rng *rng);
 /* Uniform in [0, bound); 0 when bound is 0. */
 uint64_t rng_below(struct rng *rng, uint64_t bound);
+/* Has the effect of so many calls of rng_next. */
+void rng_skip(struct rng *rng, uint64_t count);
 /* Uniform in [0, 1). */
 double rng_unit(struct rng *rng);
 

@@ -53,6 +53,7 @@ uint32_t abilities_learn(struct members *m, uint32_t slot, uint32_t abilities)
 
 void abilities_forget_silence(struct members *m)
 {
+    m->are_all_asked = false;
     for (uint32_t slot = 0; slot < m->used; slot++) {
         members_at(m, slot)->is_asked &= members_at(m, slot)->can_fetch;
     }
@@ -67,6 +68,7 @@ void abilities_forget(struct members *m, uint32_t slot)
     member->can_tunnel = false;
     member->can_more = 0;
     member->is_asked = false;
+    m->are_all_asked = false;
 }
 
 uint32_t abilities_ask_digest(struct abilities *a, struct membership *b, struct turn *turn, uint32_t slot, uint64_t events_from)
@@ -87,12 +89,29 @@ static bool is_unknown(const struct members *m, uint32_t slot, const void *conte
     return slot != m->self && member->state == MESSAGE_STATE_ALIVE && !member->is_asked && !member->can_store && !member->can_fetch;
 }
 
+static bool has_unknown(const struct members *m)
+{
+    for (uint32_t slot = 0; slot < m->used; slot++) {
+        if (is_unknown(m, slot, NULL) && members_is_living(m, slot)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void abilities_ask_some(struct abilities *a, struct membership *b, struct turn *turn, bool is_anew)
 {
     struct members *m = &b->members;
     uint32_t slots[ABILITIES_FEW];
     for (uint32_t i = 0; i < m->listed && is_anew; i++) {
-        members_at(m, m->list[i])->is_asked = false;
+        if (members_read(m, m->list[i])->is_asked) {
+            members_at(m, m->list[i])->is_asked = false;
+        }
+    }
+    m->are_all_asked = (m->are_all_asked && !is_anew) || !has_unknown(m);
+    if (m->are_all_asked) { /* the usual case, in which random draws would look at each member three times */
+        members_choose_none(m, turn->rng, ABILITIES_FEW);
+        return;
     }
     uint32_t count = members_choose(m, turn->rng, ABILITIES_FEW, is_unknown, NULL, slots);
     for (uint32_t i = 0; i < count; i++) {

@@ -65,7 +65,7 @@ static uint64_t fingerprint_of(struct hearsay_bytes name, const struct hearsay_a
 
 static size_t size_of(size_t name_size, size_t meta_size)
 {
-    return offsetof(struct identity, name) + name_size + 1 + meta_size;
+    return offsetof(struct identity, name) + name_size + 1 + meta_size + (meta_size < POOL_NOTE_FROM ? 0 : POOL_NOTE_BYTES);
 }
 
 bool pool_is(const struct identity *i, struct hearsay_bytes name, const struct hearsay_address *address, struct hearsay_bytes meta,
@@ -140,6 +140,10 @@ static struct identity *make(struct hearsay_pool *pool, struct hearsay_bytes nam
     bytes_copy(i->name, name.data, name.size);
     i->name[name.size] = 0;
     bytes_copy(i->name + name.size + 1, meta.data, meta.size);
+    void *note = pool_note(i);
+    if (note != NULL) {
+        memset(note, 0, POOL_NOTE_BYTES);
+    }
     return i;
 }
 

@@ -18,7 +18,7 @@ struct identity {
     struct hearsay_address address;
     uint8_t versions[6];
     uint8_t name_size;
-    char name[];           /* NUL-terminated, then meta */
+    char name[];           /* NUL-terminated, then meta, then perhaps a note: see pool_note */
 };
 
 /* A small identity fills one line of the cache, wholly its own: walks over thousands of them wait for nothing else. */
@@ -37,6 +37,7 @@ struct hearsay_pool {
     struct table table;
     bool shares_members;   /* see roster.h */
     struct roster *roster; /* the latest, or NULL */
+    struct far_set *far_sets; /* see site_map.c */
 };
 
 struct hearsay_pool *pool_create(const struct hearsay_allocator *memory);
@@ -59,6 +60,7 @@ void pool_give_cell(struct hearsay_pool *pool, void *memory);
 static inline void pool_fetch(const struct identity *i)
 {
     fetch(i);
+    fetch((const void *)((uintptr_t)i + POOL_CELL)); /* tags and note */
 }
 
 static inline struct hearsay_bytes pool_name(const struct identity *i)
@@ -69,6 +71,15 @@ static inline struct hearsay_bytes pool_name(const struct identity *i)
 static inline struct hearsay_bytes pool_meta(const struct identity *i)
 {
     return bytes_of(i->name + i->name_size + 1, i->meta_size);
+}
+
+#define POOL_NOTE_BYTES 12
+#define POOL_NOTE_FROM 3 /* bytes of meta; fewer hold no tag */
+
+/* Room in which site_map.c remembers what it has read from the tags. It is zero at first, and not aligned. NULL without tags. */
+static inline void *pool_note(const struct identity *i)
+{
+    return i->meta_size < POOL_NOTE_FROM ? NULL : (char *)(uintptr_t)i->name + i->name_size + 1 + i->meta_size;
 }
 
 #endif

@@ -22,6 +22,13 @@ static struct hearsay_bytes name_key(const void *owner, uint32_t number)
     return pool_name(roster->members[number].identity);
 }
 
+static struct hearsay_bytes host_key(const void *owner, uint32_t number)
+{
+    const struct roster *roster = owner;
+    const struct hearsay_address *address = &roster->members[number].identity->address;
+    return bytes_of(address->bytes, address->size);
+}
+
 static struct member record_of(const struct member *theirs, struct member pattern)
 {
     pattern.identity = theirs->identity;
@@ -45,7 +52,19 @@ static void release(struct hearsay_pool *pool, struct roster *roster)
     }
     pool->roster = pool->roster == roster ? NULL : pool->roster;
     table_deinit(&roster->names);
+    table_deinit(&roster->hosts);
     memory_free(&pool->memory, roster);
+}
+
+static void index_hosts(struct hearsay_pool *pool, struct roster *roster)
+{
+    table_init(&roster->hosts, &pool->memory, roster->names.seed, host_key, roster);
+    for (uint32_t i = 0; i < roster->count && table_reserve(&roster->hosts); i++) {
+        struct hearsay_bytes host = host_key(roster, i);
+        if (host.size == 4 && table_find(&roster->hosts, host) == TABLE_NONE) {
+            table_insert(&roster->hosts, i);
+        }
+    }
 }
 
 static struct roster *create(struct hearsay_pool *pool, const struct members *from, struct member pattern)
@@ -65,6 +84,7 @@ static struct roster *create(struct hearsay_pool *pool, const struct members *fr
         roster->ring_places[roster->count] = pool_hold(roster->members[roster->count].identity)->ring_place;
         table_insert(&roster->names, roster->count);
     }
+    index_hosts(pool, roster);
     pool->roster = roster;
     return roster;
 }
@@ -99,6 +119,7 @@ bool roster_adopt(struct members *m, struct turn *turn, const struct members *fr
     m->roster = roster;
     m->records = records;
     m->own_number = ours;
+    m->has_roster_addresses = roster->hosts.count == roster->count;
     m->used = m->capacity = roster->count;
     for (uint32_t i = 0; i < roster->count; i++) {
         records[members_slot_of(m, i)] = &roster->members[i];
@@ -111,6 +132,14 @@ bool roster_adopt(struct members *m, struct turn *turn, const struct members *fr
     m->names.count = roster->names.count;
     m->names.seed = roster->names.seed;
     return true;
+}
+
+uint32_t roster_find_address(const struct members *m, const struct hearsay_address *address)
+{
+    struct hearsay_address normal = address_normal(address);
+    uint32_t number = table_find(&m->roster->hosts, bytes_of(normal.bytes, normal.size));
+    bool is_there = number != TABLE_NONE && m->roster->members[number].identity->address.port == address->port;
+    return is_there ? members_slot_of(m, number) : MEMBERS_NONE;
 }
 
 static bool is_shared(const struct members *m, const struct member *record)

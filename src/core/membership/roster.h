@@ -11,6 +11,7 @@
 struct roster {
     uint32_t references, count;
     struct table names;
+    struct table hosts;      /* the first member at each IPv4 address */
     uint64_t *ring_places;   /* in the same block, behind the members */
     struct member members[]; /* and an empty one behind them, for slots that are added later */
 };
@@ -21,6 +22,8 @@ struct roster {
 bool roster_adopt(struct members *m, struct turn *turn, const struct members *from, uint32_t ours, struct member pattern);
 /* Gives back all records, shared or not. */
 void roster_leave(struct members *m, struct turn *turn);
+/* The slot of the member at this address, or MEMBERS_NONE. Only while m->has_roster_addresses. */
+uint32_t roster_find_address(const struct members *m, const struct hearsay_address *address);
 /* Must be called before m's table of names changes. */
 void roster_own_names(struct members *m);
 /* The end of a turn. */

@@ -9,13 +9,29 @@
 #define SITE_SEED 23 /* part of the wire format: all nodes must order the sites alike */
 #define CENSUS_APART_US 1000000u
 
+/* The addresses and hosts of members in other sites. Nodes with one pool share equal sets. */
+struct far_set {
+    struct hearsay_pool *pool;
+    struct far_set *next;
+    uint64_t sum; /* of the fingerprints of these members */
+    uint32_t references, capacity;
+    uint32_t keys[]; /* a hash set */
+};
+
+struct site_note {
+    uint64_t tag;
+    uint32_t site;
+};
+
+_Static_assert(offsetof(struct site_note, site) + sizeof(uint32_t) == POOL_NOTE_BYTES, "an identity has room for the note");
+
 struct site_census {
     uint64_t taken_at, changes;
-    uint32_t site_count, capacity;
+    uint32_t site_count;
     struct {
         uint32_t site, members;
     } sites[SITE_MAP_COUNTED];
-    uint32_t far[]; /* a hash set: the addresses and hosts of members in other sites */
+    struct far_set *far;
 };
 
 void site_map_init(struct site_map *map, const char *tag)
@@ -24,8 +40,19 @@ void site_map_init(struct site_map *map, const char *tag)
     *map = (struct site_map){.tag = name.size == 0 ? 0 : bytes_hash(name, SITE_SEED) | 1};
 }
 
+static void release_far_set(struct far_set *set)
+{
+    if (--set->references == 0) {
+        LIST_UNLINK(far_set, set->pool->far_sets, set, next);
+        memory_free(&set->pool->memory, set);
+    }
+}
+
 void site_map_deinit(struct site_map *map, const struct hearsay_allocator *memory)
 {
+    if (map->census != NULL) {
+        release_far_set(map->census->far);
+    }
     memory_free(memory, map->census);
 }
 
@@ -34,11 +61,11 @@ bool site_map_is_tag(const struct site_map *map, struct hearsay_bytes key)
     return (bytes_hash(key, SITE_SEED) | 1) == map->tag;
 }
 
-uint32_t site_map_site(const struct site_map *map, const struct identity *identity)
+static uint32_t read_site(const struct site_map *map, const struct identity *identity)
 {
     struct reader r;
     uint32_t count = 0;
-    if (map->tag == 0 || !serf_tags_begin(pool_meta(identity), &r, &count)) {
+    if (!serf_tags_begin(pool_meta(identity), &r, &count)) {
         return 0;
     }
     for (; count > 0 && !r.is_bad; count--) {
@@ -49,6 +76,21 @@ uint32_t site_map_site(const struct site_map *map, const struct identity *identi
         }
     }
     return 0;
+}
+
+uint32_t site_map_site(const struct site_map *map, const struct identity *identity)
+{
+    void *room = map->tag == 0 ? NULL : pool_note(identity);
+    struct site_note note;
+    if (room == NULL) {
+        return 0;
+    }
+    memcpy(&note, room, POOL_NOTE_BYTES);
+    if (note.tag != map->tag) {
+        note = (struct site_note){map->tag, read_site(map, identity)};
+        memcpy(room, &note, POOL_NOTE_BYTES);
+    }
+    return note.site;
 }
 
 bool site_map_is_near(const struct site_map *map, const struct members *m, uint32_t slot)
@@ -63,13 +105,40 @@ static uint32_t address_key(const struct hearsay_address *address, uint16_t port
 }
 
 /* Where the key stands, or would stand. */
-static uint32_t *far_cell(struct site_census *census, uint32_t key)
+static uint32_t *far_cell(struct far_set *set, uint32_t key)
 {
-    uint32_t at = (key >> 1) % census->capacity;
-    while (census->far[at] != 0 && census->far[at] != key) {
-        at = (at + 1) % census->capacity;
+    uint32_t at = (key >> 1) % set->capacity;
+    while (set->keys[at] != 0 && set->keys[at] != key) {
+        at = (at + 1) % set->capacity;
     }
-    return &census->far[at];
+    return &set->keys[at];
+}
+
+/* NULL if memory is out. */
+static struct far_set *hold_far_set(const struct site_map *map, const struct members *m, uint64_t sum)
+{
+    for (struct far_set *set = m->pool->far_sets; set != NULL; set = set->next) {
+        if (set->sum == sum) {
+            set->references++;
+            return set;
+        }
+    }
+    uint32_t capacity = 3 * m->used;
+    struct far_set *set = memory_zeros(&m->pool->memory, sizeof *set + capacity * sizeof set->keys[0]);
+    if (set == NULL) {
+        return NULL;
+    }
+    *set = (struct far_set){.pool = m->pool, .next = m->pool->far_sets, .sum = sum, .references = 1, .capacity = capacity};
+    m->pool->far_sets = set;
+    for (uint32_t slot = 0; slot < m->used; slot++) {
+        if (members_at(m, slot)->identity != NULL && !site_map_is_near(map, m, slot)) {
+            const struct hearsay_address *address = members_address(m, slot);
+            uint32_t place = address_key(address, address->port), host = address_key(address, 0);
+            *far_cell(set, place) = place;
+            *far_cell(set, host) = host;
+        }
+    }
+    return set;
 }
 
 static uint32_t site_index(const struct site_census *census, uint32_t site)
@@ -83,15 +152,30 @@ static uint32_t site_index(const struct site_census *census, uint32_t site)
 
 static void count_far_member(struct site_census *census, const struct member *member, uint32_t site)
 {
-    const struct hearsay_address *address = &member->identity->address;
-    uint32_t place = address_key(address, address->port), host = address_key(address, 0), at = site_index(census, site);
-    *far_cell(census, place) = place;
-    *far_cell(census, host) = host;
+    uint32_t at = site_index(census, site);
     if (at < SITE_MAP_COUNTED && members_lives(member)) {
         census->site_count += at == census->site_count;
         census->sites[at].site = site;
         census->sites[at].members++;
     }
+}
+
+/* False if memory is out. */
+static bool take_census(struct site_census *census, const struct site_map *map, const struct members *m)
+{
+    uint32_t own = site_map_site(map, members_at(m, m->self)->identity);
+    uint64_t sum = 0;
+    for (uint32_t slot = 0; slot < m->used; slot++) {
+        const struct member *member = members_at(m, slot);
+        members_fetch_next(m, slot);
+        uint32_t site = member->identity == NULL ? own : site_map_site(map, member->identity);
+        if (site != own) {
+            count_far_member(census, member, site);
+            sum += member->identity->fingerprint;
+        }
+    }
+    census->far = hold_far_set(map, m, sum);
+    return census->far != NULL;
 }
 
 /* NULL only if memory was out from the start. */
@@ -100,23 +184,15 @@ static struct site_census *current_census(struct site_map *map, const struct mem
     if (map->census != NULL && (map->census->changes == m->changes || turn->now - map->census->taken_at < CENSUS_APART_US)) {
         return map->census;
     }
-    uint32_t capacity = 3 * m->used, own = site_map_site(map, members_at(m, m->self)->identity);
-    struct site_census *census = memory_zeros(turn->memory, sizeof *census + capacity * sizeof census->far[0]);
-    if (census == NULL) {
+    struct site_census *census = memory_zeros(turn->memory, sizeof *census);
+    if (census == NULL || !take_census(census, map, m)) {
+        memory_free(turn->memory, census);
         turn->counters->drop_no_memory++;
         return map->census;
     }
     census->taken_at = turn->now;
     census->changes = m->changes;
-    census->capacity = capacity;
-    for (uint32_t slot = 0; slot < m->used; slot++) {
-        const struct member *member = members_at(m, slot);
-        uint32_t site = member->identity == NULL ? own : site_map_site(map, member->identity);
-        if (site != own) {
-            count_far_member(census, member, site);
-        }
-    }
-    memory_free(turn->memory, map->census);
+    site_map_deinit(map, turn->memory);
     map->census = census;
     return census;
 }
@@ -155,5 +231,5 @@ uint32_t site_map_choose(struct site_map *map, const struct members *m, struct t
 bool site_map_is_far(struct site_map *map, const struct members *m, struct turn *turn, const struct hearsay_address *address)
 {
     struct site_census *census = map->tag == 0 ? NULL : current_census(map, m, turn);
-    return census != NULL && *far_cell(census, address_key(address, address->port)) != 0;
+    return census != NULL && *far_cell(census->far, address_key(address, address->port)) != 0;
 }

@@ -64,6 +64,9 @@ struct conversation *conversation_add(struct streams *s, struct turn *turn, cons
     c->is_inbound = purpose == NULL;
     stream_reader_init(&c->reader, turn->envelope, c->is_inbound);
     c->next = s->first;
+    if (c->next != NULL) {
+        c->next->previous = c;
+    }
     s->first = c;
     return c;
 }
@@ -89,7 +92,10 @@ static void hang_up(struct streams *s, struct turn *turn, struct conversation *c
 void conversation_drop(struct streams *s, struct turn *turn, struct conversation *c, bool has_stream)
 {
     hang_up(s, turn, c, has_stream);
-    LIST_UNLINK(conversation, s->first, c, next);
+    *(c->previous == NULL ? &s->first : &c->previous->next) = c->next;
+    if (c->next != NULL) {
+        c->next->previous = c->previous;
+    }
     pool_release(s->pool, c->target);
     memory_free(turn->memory, c);
 }

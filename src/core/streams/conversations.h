@@ -37,7 +37,7 @@ struct purpose {
 enum stage { STAGE_WAITING, STAGE_CONNECTING, STAGE_TALKING };
 
 struct conversation {
-    struct conversation *next, *in_bucket;
+    struct conversation *next, *previous, *in_bucket;
     struct timer timer;            /* number: id */
     const struct purpose *purpose; /* NULL = we answer */
     enum stage stage;

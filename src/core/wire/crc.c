@@ -7,7 +7,7 @@
 #define POLYNOMIAL 0xedb88320u
 #define ONE 0x80000000u
 #define PIECES 8
-#define PIECES_FROM 4096 /* bytes */
+#define PIECES_FROM 768 /* bytes */
 
 static const uint32_t table[256] = {
     0x00000000u, 0x77073096u, 0xee0e612cu, 0x990951bau, 0x076dc419u, 0x706af48fu, 0xe963a535u, 0x9e6495a3u,
