@@ -145,7 +145,7 @@ void report_details(const struct cluster_report *report, FILE *out)
                 report->repairs.count, report->repairs.depth_max, report->repairs.found, report->repairs.bytes);
     }
     fprintf(out, "longest queue    %u rumours\n", report->queue_max);
-    fprintf(out, "per node second  %.2f packets, %.0f bytes in packets, %.0f in streams, %.0f in all with headers\n",
+    fprintf(out, "per node second  %.2f packets, %.0f bytes in packets, %.0f over TCP, %.0f in all with headers\n",
             per_node_second(report, last->packets), per_node_second(report, last->bytes), per_node_second(report, last->stream_bytes),
             per_node_second(report, last->wire_bytes));
     for (unsigned type = 0; type < REPORT_TYPES; type++) {
@@ -178,9 +178,11 @@ static void conclude_news(const struct cluster_report *report, const struct repo
 void report_conclusion(const struct cluster_report *report, const struct report_subject *subject, FILE *out)
 {
     const struct report_sample *last = last_sample(report);
-    fprintf(out, "Simulated %u nodes for %.10g s, with seed %" PRIu64 ", %s and compression %s.\nThe scenario is %s%s%s.\n",
+    size_t length = strlen(subject->description);
+    bool has_stop = length > 0 && strchr(".?!", subject->description[length - 1]) != NULL;
+    fprintf(out, "Simulated %u nodes for %.10g s, with seed %" PRIu64 ", %s and compression %s.\nThe scenario is %s%s%s%s\n",
             report->cluster->count, report->seconds, subject->seed, subject->settings, report->cluster->options.node.compression ? "on" : "off",
-            subject->scenario, subject->description[0] == 0 ? "" : ": ", subject->description);
+            subject->scenario, subject->description[0] == 0 ? "" : ": ", subject->description, has_stop ? "" : ".");
     if (report->events.count > 0) {
         conclude_news(report, &report->events, "events", out);
     }

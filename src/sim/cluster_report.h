@@ -77,11 +77,14 @@ struct cluster_report {
     double crossing_peak;             /* the highest crossing_rate */
     struct report_death *deaths;
     size_t death_count;
+    uint32_t *latest_deaths, seat_count; /* by seat: 1 + its place in deaths, or 0 */
     struct report_news_list events, writes;
     struct report_mark *marks;
     size_t mark_count;
     struct trouble_report troubles;
     struct report_cost cost;
+    void (*on_look)(const struct cluster_report *report, void *context); /* after each simulated second; may be NULL */
+    void *context;
     double seconds;                   /* watched */
     double converged_s;               /* since when all have agreed, at the end; -1 = they do not */
 };

@@ -11,5 +11,7 @@
 /* Adds hosts, named n1, n2 …, and lets them know each other. False when a node did not answer or understand (which a label, key or
  * personality of its own would explain, or too little room for members). */
 bool warm_start(struct cluster *cluster, uint32_t count);
+/* Speeds up a cluster of so many nodes. Call it now and then while their memory grows. */
+void warm_prefer_huge_pages(uint32_t count);
 
 #endif
