@@ -487,7 +487,8 @@ static double datagram_bytes(const struct agents *a, struct rpc *others)
 static void follow_advice(const struct need *need, unsigned seconds)
 {
     char text[200];
-    snprintf(text, sizeof text, "advise --nodes %u --within %ums --rate %u --rumor-bytes %u", need->agents, need->within_ms, need->rate, need->bytes);
+    snprintf(text, sizeof text, "advise --cheapest --nodes %u --within %ums --rate %u --rumor-bytes %u", need->agents, need->within_ms,
+             need->rate, need->bytes);
     json_t *advice = run_simulator(text);
     const json_t *best = json_array_get(json_object_get(advice, "ways"), 0);
     (void)json_dump_file(json_object_get(advice, "config"), config, 0);

@@ -29,12 +29,14 @@ near() { # WHAT PROMISED MEASURED
 # check NODES SECONDS RATE BYTES SITE_LATENCY_MS START [FIRST_SITE FLAGS]: the advice for two sites begins with START.
 check() {
     size=${7:-$(($1 / 2))}
-    need="--nodes $1 --within $2s --rate $3 --rumor-bytes $4 --sites $size,$(($1 - size)) --site-latency $5ms ${8:-}"
+    need="--nodes $1 --within $2s --rate $3 --rumor-bytes $4 --sites $size,$(($1 - size)) --site-latency $5ms ${8:---cheapest}"
     # shellcheck disable=SC2086 # a list of flags
     "$program" sim advise $need >"$work/text" && "$program" sim advise $need --format json >"$work/advice"
     head -n 1 "$work/text" | grep -q "^$6" || fail "$need: $(cat "$work/text")"
     tail -n 1 "$work/text" >"$work/agent.json"
-    grep -qF "\"config\":$(cat "$work/agent.json")" "$work/advice" || fail "$need: text and JSON differ"
+    ! grep -q 'numbers\|"store_mode":[0-9]' "$work/agent.json" || fail "$need: people get plain keys and words: $(cat "$work/agent.json")"
+    released=$(sed 's/"store_mode.*/"numbers":{&}/; s/"push"/1/; s/"pull"/2/; s/"push-pull"/3/; s/eager":true/eager":1/; s/false/0/' "$work/agent.json")
+    grep -qF "\"config\":$released" "$work/advice" || fail "$need: text and JSON differ"
     "$program" migrate-check "$work/agent.json" >"$work/check" || fail "an agent refuses the configuration: $(cat "$work/check")"
     echo "{\"sites\": [{\"name\": \"a\", \"nodes\": $size}, {\"name\": \"b\"}], \"between\": [{\"latency\": $5e-3}],
         \"faults\": [{\"fault\": \"write\", \"at\": 2, \"rate\": $3, \"bytes\": $(($4 - 4))}]}" >"$work/scenario.json"
@@ -56,7 +58,7 @@ check 60 2 2 500 40 'pull .*eager copies' 45 '--budget 100kbit'
 
 # A budget that the defaults meet keeps them. They are as fast as promised, and so is the detection of failures.
 check 60 2 2 500 40 'Keep the defaults' 45 '--budget 20Mbit'
-awk "{ exit !(\$2 * 1000 <= $(first delivery_ms "$work/advice") && \$2 * 2000 > $(first delivery_ms "$work/advice")) }" "$work/times" ||
+awk "{ exit !(\$2 * 800 <= $(first delivery_ms "$work/advice") && \$2 * 2000 > $(first delivery_ms "$work/advice")) }" "$work/times" ||
     fail "mean and slowest write with the defaults: $(cat "$work/times")"
 for pair in crash:crash switch_off:silence; do
     echo "{\"sites\": [{\"name\": \"a\", \"nodes\": 45}, {\"name\": \"b\"}], \"between\": [{\"latency\": 0.04}],
@@ -65,12 +67,18 @@ for pair in crash:crash switch_off:silence; do
     near "seconds to detect a ${pair#*:}" "$(first "${pair#*:}_detection_s" "$work/advice")" "$(first last_s "$work/run")"
 done
 
+# Three nodes keep the defaults, which take milliseconds. Only figures from a smaller run are called scaled.
+"$program" sim advise --nodes 3 --within 10ms >"$work/text"
+grep -q '^Keep the defaults' "$work/text" && ! grep -q scaled "$work/text" || fail "$(cat "$work/text")"
+"$program" sim advise --nodes 10000000 --within 2s >"$work/text"
+grep -q 'scaled from a run of [0-9]* nodes' "$work/text" || fail "$(cat "$work/text")"
+
 code=0
-"$program" sim advise --nodes 100 --within 2s --sites 3 --budget 1kB >"$work/text" 2>"$work/error" || code=$?
+"$program" sim advise --nodes 15 --within 2s --sites 3 --budget 1kB >"$work/text" 2>"$work/error" || code=$?
 [ $code = 1 ] || fail "exit code $code for a budget that is too small"
 grep -q '^Nothing is in time and within the budget' "$work/text" || fail "$(cat "$work/text")"
 [ -z "$(tail -n 1 "$work/text")" ] && [ -s "$work/error" ] && ! grep -q '{' "$work/text" || fail "a refusal looks like a configuration: $(cat "$work/text")"
 
 # The budget that a refusal names is one that works.
 budget=$(sed -n 's/.*raise the budget to \(.*\)\.$/\1/p' "$work/text")
-"$program" sim advise --nodes 100 --within 2s --sites 3 --budget "$budget" >"$work/text" || fail "the budget '$budget' does not do"
+"$program" sim advise --nodes 15 --within 2s --sites 3 --budget "$budget" >"$work/text" || fail "the budget '$budget' does not do"

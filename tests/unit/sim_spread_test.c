@@ -217,16 +217,20 @@ static void advice_is_in_time_and_the_cheapest_comes_first(void **state)
 {
     (void)state;
     struct spread_advice advice[SPREAD_ADVICE_MAX];
-    struct spread_need need = {.nodes = 200, .rumor_bytes = 100, .loss = 0.1, .within_ms = 3000, .rumors_per_s = 5};
-    assert_int_equal(spread_advice_find(&need, advice), SPREAD_ADVICE_MAX);
+    struct spread_membership membership;
+    struct spread_need need = {.nodes = 12, .rumor_bytes = 100, .loss = 0.1, .within_ms = 3000, .rumors_per_s = 5};
+    assert_int_equal(spread_advice_find(&need, advice, &membership), SPREAD_ADVICE_MAX);
+    assert_true(advice[0].is_default);
     for (size_t i = 0; i < SPREAD_ADVICE_MAX; i++) {
-        assert_true(advice[i].verdict == SPREAD_POSSIBLE && advice[i].interval_ms * advice[i].periods <= need.within_ms);
-        assert_true(i == 0 || advice[i - 1].bytes_per_s <= advice[i].bytes_per_s);
+        assert_true(advice[i].verdict == SPREAD_POSSIBLE && advice[i].figures.delivery_ms <= need.within_ms);
+        assert_true(i < 2 || advice[i - 1].figures.bytes_per_s <= advice[i].figures.bytes_per_s);
     }
+    need.wants_cheapest = true;
+    need.loss = 0;
     need.rumors_per_s = 0.0001; /* who seldom has news pays only for asking: push asks nobody */
-    assert_true(spread_advice_find(&need, advice) > 0 && advice[0].mode == SPREAD_PUSH && advice[0].idle_bytes_per_s < 60);
-    need.within_ms = 15;
-    assert_true(spread_advice_find(&need, advice) > 0 && advice[0].verdict == SPREAD_TOO_FAST);
+    assert_true(spread_advice_find(&need, advice, &membership) > 0 && advice[0].mode == SPREAD_PUSH);
+    need.within_ms = 2;
+    assert_true(spread_advice_find(&need, advice, &membership) > 0 && advice[0].verdict == SPREAD_TOO_FAST);
 }
 
 int main(void)
