@@ -16,7 +16,7 @@ void rng_init(struct rng *rng, uint64_t seed)
     }
 }
 
-static inline uint64_t step(struct rng *rng)
+static inline uint64_t next_of_xoshiro(struct rng *rng)
 {
     uint64_t *s = rng->s;
     uint64_t result = rotate_left(s[1] * 5, 7) * 9;
@@ -32,14 +32,14 @@ static inline uint64_t step(struct rng *rng)
 
 uint64_t rng_next(struct rng *rng)
 {
-    return step(rng);
+    return next_of_xoshiro(rng);
 }
 
 void rng_skip(struct rng *rng, uint64_t count)
 {
     struct rng copy = *rng; /* stays in registers */
     while (count-- > 0) {
-        (void)step(&copy);
+        (void)next_of_xoshiro(&copy);
     }
     *rng = copy;
 }
