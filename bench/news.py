@@ -1,9 +1,10 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# How soon news about members is everywhere, and what it costs. news.py PROGRAM mass|change [FLAGS]; SEED=N chooses other simulated runs.
+# How soon news about members is everywhere, and what it costs. news.py PROGRAM mass|change|sizing [FLAGS]; SEED=N chooses other simulated runs.
 # mass:   many simulated nodes fail at once, or a partition ends, beside nodes with memberlist's options.
 # change: the bytes of single changes in the simulator, and among real agents beside Serf. It needs a network namespace and nftables.
+# sizing: the row of doc/sizing.md for 20 nodes, beside real agents. It needs the same.
 import json
 import math
 import os
@@ -125,11 +126,11 @@ class Cluster:
     def call(self, number: int, command: str, *words: str) -> "subprocess.CompletedProcess[str]":
         return subprocess.run([PROGRAM, command, "--rpc-addr", f"{self.net}.{number}:7373", *words], capture_output=True, text=True)
 
-    def start(self) -> None:
+    def start(self, *flags: str) -> None:
         number = self.started = self.started + 1
         address = f"{self.net}.{number}"
         words = f"agent -node n{number} -bind {address} -rpc-addr {address}:7373".split() + (["-join", f"{self.net}.1"] if self.agents else [])
-        agent = self.agents[number] = subprocess.Popen([self.program, *words], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        agent = self.agents[number] = subprocess.Popen([self.program, *words, *flags], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         stack.callback(agent.wait)
         stack.callback(agent.kill)
         wait_for(f"n{number} of {self.name} answers", lambda: self.call(number, "members").returncode == 0)
@@ -153,11 +154,15 @@ class Cluster:
         self.call(1, "tags", "--set", f"version={time.time_ns() % 1000000}").check_returncode()
 
 
+def prepare_network() -> None:
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    subprocess.run(["nft", "add table ip bench; add chain ip bench out { type filter hook output priority 0; }"], check=True)
+
+
 def real_changes() -> None:
     """Both clusters run at the same time. A change costs what they send after it beyond their traffic at rest."""
     count, repeats = (40, 1) if IS_QUICK else (100, 3)
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    subprocess.run(["nft", "add table ip bench; add chain ip bench out { type filter hook output priority 0; }"], check=True)
+    prepare_network()
     clusters = Cluster("hearsay", PROGRAM, "127.0.1"), Cluster("serf", os.environ.get("SERF", "serf"), "127.0.2")
 
     def measure(act: Callable[[Cluster], None], seconds: float, idle: list[float]) -> list[float]:
@@ -192,11 +197,39 @@ def change() -> None:
     real_changes()
 
 
-if NAME == "change" and "HEARSAY_OWN_NET" not in os.environ:
+def sizing() -> None:
+    """Entries stay in gossip for 15 s, and every eighth round is larger. So each rate runs for 16 s before and while it is measured."""
+    count, seconds = 20, 16
+    page = (Path(__file__).parent.parent / "doc/sizing.md").read_text()
+    cells = next(line for line in page.splitlines() if line.startswith(f"| {count} |")).split("|")[2:]
+    prepare_network()
+    cluster = Cluster("hearsay", PROGRAM, "127.0.1")
+    for _ in range(count):
+        cluster.start("--store", "--encrypt", "A" * 22 + "==")
+    wait_for("the agents know each other", cluster.agrees)
+
+    def write(rate: int) -> float:
+        before, began = cluster.sent(), time.monotonic()
+        for i in range(rate * seconds):
+            time.sleep(max(0, began + i / rate - time.monotonic()))
+            words = f"kv put --rpc-addr {cluster.net}.{i % count + 1}:7373 {os.urandom(4).hex()} -".split()
+            subprocess.run([PROGRAM, *words], input=os.urandom(92), check=True)
+        time.sleep(max(0, began + seconds - time.monotonic()))
+        return (cluster.sent() - before) / count / (time.monotonic() - began) / 1000
+
+    for rate, cell in zip((0, 1, 10, 100), cells):
+        if rate == 10 or not IS_QUICK:
+            write(rate)
+            real, told = write(rate), float(cell.split()[0])
+            row(f"{count} real agents, {rate} writes/s, per agent", "kB/s", real, "sizing.md", told)
+            row("  the page is off by", "%", 100 * abs(told / real - 1), limit=25)
+
+
+if NAME != "mass" and "HEARSAY_OWN_NET" not in os.environ:
     unshare = ["unshare", "-n" if os.geteuid() == 0 else "-rn"]
     os.execvpe("unshare", [*unshare, *sys.argv], {**os.environ, "HEARSAY_OWN_NET": "1", "PATH": os.environ["PATH"] + ":/usr/sbin"})
 signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the agents end too
 with ExitStack() as stack:
     work = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-    {"mass": mass, "change": change}[NAME]()
+    {"mass": mass, "change": change, "sizing": sizing}[NAME]()
 sys.exit(len(missed) > 0)

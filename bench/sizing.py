@@ -1,0 +1,85 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# Runs the simulator, and writes its figures into doc/sizing.md: the output of the first command, and the rows of each measured table.
+# sizing.py PROGRAM
+import json
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from statistics import median
+from typing import Any
+
+PAGE = Path(__file__).parent.parent / "doc/sizing.md"
+NODES, RATES = (3, 20, 100, 1000), (0, 1, 10, 100)
+USES = {"lan": "almost everything (default)", "wan": "links on which every byte counts, or to match Serf agents that use it",
+        "local": "tests on one machine: a TCP exchange gets only 1 s"}
+KEY = "A" * 22 + "=="
+
+
+def hearsay(words: str) -> str:
+    return subprocess.check_output([sys.argv[1], *words.split()], text=True)
+
+
+def cluster(flags: str, scenario: dict[str, Any], config: dict[str, Any]) -> Any:
+    with tempfile.TemporaryDirectory() as work:
+        Path(work, "scenario.json").write_text(json.dumps(scenario))
+        Path(work, "config.json").write_text(json.dumps(config))
+        return json.loads(hearsay(f"sim cluster --warm {flags} --scenario {work}/scenario.json --config-file {work}/config.json --format json"))
+
+
+def sent(report: Any, key: str = "wire_bytes") -> str:
+    """By one node, once it has settled."""
+    first, last = report["samples"][16], report["samples"][-1]
+    return f"{(last[key] - first[key]) / (last['at_s'] - first['at_s']) / report['nodes']:.0f} B/s"
+
+
+def size_row(nodes: int) -> list[str]:
+    answers = [json.loads(hearsay(f"sim advise --nodes {nodes} --within 2s --rate {rate} --encrypted --format json")) for rate in RATES]
+    defaults = [next(way for way in answer["ways"] if way["defaults"]) for answer in answers]
+    traffic = [f"{way['total_bytes_per_s'] / 1000:.1f} kB/s" + " †" * way["scaled"] for way in defaults]
+    return [f"{nodes:,}", *traffic, f"{answers[0]['silence_detection_s']:.0f} s" + " †" * (answers[0]["detection_run_nodes"] < nodes)]
+
+
+def rest_row(what: str, **config: Any) -> list[str]:
+    report = cluster("--nodes 100 --duration 136", {"faults": []}, config)
+    return [what, sent(report), sent(report, "bytes")]
+
+
+def profile_row(profile: str, scenario: dict[str, Any]) -> list[str]:
+    cells = []
+    for world in {"faults": scenario["faults"]}, scenario:
+        reports = [cluster(f"--nodes 150 --duration 150 --seed {seed}", world, {"profile": profile}) for seed in range(1, 6)]
+        if any(report["false_positives"] > 0 or report["deaths"][0]["seen"] < 149 for report in reports):
+            sys.exit(f"sizing: with the profile {profile}, a verdict is wrong or missing")
+        times = [report["deaths"][0]["last_s"] for report in reports]
+        cells.append(f"{median(times):.1f}, {max(times):.1f} s")
+    return [f"`{profile}`", *cells, sent(reports[0]), USES[profile]]
+
+
+def find(page: str, pattern: str) -> "re.Match[str]":
+    return re.search(pattern, page) or sys.exit(f"sizing: {PAGE} lacks {pattern}")
+
+
+def replace(page: str, pattern: str, text: str) -> str:
+    begin, end = find(page, pattern).span(1)
+    return page[:begin] + text + page[end:]
+
+
+def with_table(page: str, heading: str, rows: list[list[str]]) -> str:
+    return replace(page, rf"\n\| {heading} \|.*\n.*\n((?:\|.*\n)*)", "".join(f"| {' | '.join(row)} |\n" for row in rows))
+
+
+def main() -> None:
+    page = PAGE.read_text()
+    scenario = json.loads(find(page, r"```json\n([^`]*)")[1])
+    page = replace(page, r"```text\n([^`]*)", hearsay(find(page, r"hearsay (sim advise .*)")[1]).split("\n\n")[0] + "\n")
+    page = with_table(page, "nodes", [size_row(nodes) for nodes in NODES])
+    page = with_table(page, "configuration", [rest_row("membership alone"), rest_row("with a key", encrypt_key=KEY),
+                                              rest_row("with the store", store=True), rest_row("with both", store=True, encrypt_key=KEY)])
+    PAGE.write_text(with_table(page, "profile", [profile_row(profile, scenario) for profile in USES]))
+
+
+main()
