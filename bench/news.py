@@ -183,7 +183,7 @@ def real_changes() -> None:
         wait_for(f"the agents of {cluster.name} know each other", cluster.agrees)
     time.sleep(20)  # the news of the joins ebbs away
     idle = [cost / 40 for cost in measure(lambda _: None, 40, [0, 0])]  # each agent dials its neighbour once in this time
-    row(f"{count} real agents at rest, per agent", "B/s", idle[0], "serf", idle[1])
+    row(f"{count} real agents at rest, per agent", "B/s", idle[0], "serf", idle[1], None if IS_QUICK else 0.95)
     sums = [0.0, 0.0]
     for what, act, seconds in ("a change of tags", Cluster.retag, 6), ("a replacement", Cluster.replace, 12), ("a crash", Cluster.crash, 25):
         ours, theirs = (mean(costs) for costs in zip(*(measure(act, seconds, idle) for _ in range(repeats))))

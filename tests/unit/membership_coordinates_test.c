@@ -153,6 +153,23 @@ static void an_ack_carries_what_serf_reads(void **state)
     end(p);
 }
 
+static void the_short_form_keeps_a_coordinate_within_a_microsecond(void **state)
+{
+    struct parts *p = *state;
+    struct hearsay_coordinate seen;
+    begin(p);
+    hear(p, &a, "b", 300000, &b);
+    struct hearsay_bytes bytes = coordinates_short_payload(&a, room);
+    assert_int_equal(bytes.size, 45);
+    for (size_t size = 0; size <= bytes.size; size++) {
+        coordinates_on_ack(&b, &p->turn, bytes_of_string("a"), 300000, bytes_of(bytes.data, size));
+        assert_int_equal(coordinates_of(&b, bytes_of_string("a"), &seen), size == bytes.size);
+    }
+    double error = hearsay_round_trip(&b.own, &seen) - hearsay_round_trip(&b.own, &a.own);
+    assert_true(error > -1e-6 && error < 1e-6);
+    end(p);
+}
+
 static void as_many_are_kept_as_there_is_room_for_and_all_are_learned_from(void **state)
 {
     struct parts *p = *state;
@@ -179,6 +196,7 @@ int main(void)
                                        TEST(what_makes_no_sense_changes_nothing),
                                        TEST(a_coordinate_that_runs_away_starts_anew),
                                        TEST(an_ack_carries_what_serf_reads),
+                                       TEST(the_short_form_keeps_a_coordinate_within_a_microsecond),
                                        TEST(as_many_are_kept_as_there_is_room_for_and_all_are_learned_from)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
