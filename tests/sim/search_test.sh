@@ -61,6 +61,9 @@ grep -q '[1-9][0-9]* exempted  *out-of-reach: ' "$work/tally" || fail 'exemption
 "$program" sim search --seed 1 --nodes 4..10 --duration 240 --trace >/dev/null 2>"$work/trace"
 grep -q 'n2: member-join n1 ' "$work/trace" || fail 'the trace does not show what nodes notice'
 
+# A state sync reaches a node while it leaves.
+"$program" sim search --operators --seed 720704 --duration 240 >"$work/leave" || fail "$(cat "$work/leave")"
+
 for wrong in '--seeds 5..1' '--seeds x' '--shard 3/2' '--nodes 1..5' '--faults 99' '--duration 1' '--bound 1y' '--threads 2x' '--allocation-failures 2' '--format xml' --trace; do
     code=0
     # shellcheck disable=SC2086

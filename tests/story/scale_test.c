@@ -96,6 +96,22 @@ STORY(a_node_drops_its_suspicions_when_its_cut_ends)
     expect_sees_within(c, seconds(3), n1, everyone, ALIVE);
 }
 
+static void without_controls(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c, (void)number;
+    options->isolation_percent = 0;
+}
+
+STORY(a_node_without_controls_drops_its_suspicions_too)
+{
+    start_calm(c, without_controls);
+    cut(c, n1, everyone);
+    expect_told_within(c, seconds(5), n1, HEARSAY_MEMBER_SUSPECT, nobody);
+    advance(c, seconds(1));
+    mend(c);
+    expect_sees_within(c, seconds(4), n1, everyone, ALIVE);
+}
+
 static uint64_t suspicions_in_a_minute(struct story *c)
 {
     uint64_t before = counters_of(c, n1)->suspicions;

@@ -10,6 +10,7 @@
 #define STEP_US 100000U
 #define SUSPICIONS_US 60000000U /* the longest suspicion, and an isolation before it */
 #define MESSAGE_GAP_US 1000000U /* a node that leaves sends whenever it is drawn */
+#define LONE_SEED_US 600000000U
 #define KEY_BYTES 16
 
 enum request_kind { REQUEST_WRITE, REQUEST_EVENT, REQUEST_LARGE_EVENT, REQUEST_MESSAGE };
@@ -282,6 +283,15 @@ static const char *shortfall_of(struct audit *a, const struct machine *m)
     return lacks_write(a, m, REQUEST_CONFIRMED) ? "lacks a confirmed write" : hearsay_why_unready(machine_node(m));
 }
 
+static bool has_lone_seed(struct audit *a, unsigned team)
+{
+    bool is_there = false;
+    EACH_MACHINE (m, &a->fleet) {
+        is_there |= machine_is_of(m, team) && hearsay_get_state(machine_node(m)) == HEARSAY_STATE_ALONE;
+    }
+    return checkers_exempt(a->checkers, EXEMPT_LONE_SEED, is_there);
+}
+
 /* Returns a machine that has not got there in time, or NULL. */
 static const struct machine *await_clusters(struct audit *a)
 {
@@ -291,6 +301,9 @@ static const struct machine *await_clusters(struct audit *a)
         if (!machine_is_of(m, m->team) || shortfall_of(a, m) == NULL) {
             m++;
         } else if (world->now < until) {
+            if (until < began + LONE_SEED_US && world->now - began > SUSPICIONS_US && has_lone_seed(a, m->team)) {
+                until = began + LONE_SEED_US;
+            }
             step(a);
             m = a->fleet.machines;
         } else {

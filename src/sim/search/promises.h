@@ -68,7 +68,6 @@
     X(BEFORE_JOIN, EVENT_ORDER, "the event precedes the first join, or follows it within 2 s plus the clock jumps") \
     X(HAD_UNNUMBERED, EVENT_ORDER, "the node skips the number of an event that it had without one") \
     X(SERF_EVENT, EVENT_NUMBERS, "members of Serf neither send nor read numbers") \
-    X(SNAPSHOT_ONLY, EVENT_NUMBERS, "a node with a snapshot and no journal takes its downtime as Serf does") \
     X(NO_NUMBER_HOLDER, EVENT_NUMBERS, "only members of Serf can still tell the event") \
     X(HOLDER_OUT_OF_REACH, EVENT_REPORTS, "no holder has been a reachable member with the event for 10 s") \
     X(BELOW_SNAPSHOT_CLOCK, EVENT_REPORTS, "a node without a journal cannot tell whether it had the event") \
@@ -87,6 +86,7 @@
     X(LOOKS_REKEYED, FOREIGN_DATA, "a move with the same label and seeds looks like a new key while no seed with data answers") \
     X(BUSY_NEWCOMERS, ONE_CLUSTER, "after a new key, empty hosts have taken writes or met an older host, so they look like another cluster") \
     X(NEW_SEEDS, ONE_CLUSTER, "a new label, or a new key and new seeds, looks like a move if a seed has no data") \
+    X(LONE_SEED, ONE_CLUSTER, "a host that knows only itself looks like a founder, so it gets ten minutes for a member's periodic state sync") \
     X(MISSED_MERGE, ONE_CLUSTER, "a host that has missed a merge and a rotation looks like a moved one")
 
 #define PROMISE_ID(id, text) PROMISE_##id,
