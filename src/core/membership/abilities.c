@@ -48,12 +48,15 @@ uint32_t abilities_learn(struct members *m, uint32_t slot, uint32_t abilities)
     member->can_watch = (abilities & HEARSAY_CAN_WATCH) != 0;
     member->can_tunnel = (abilities & HEARSAY_CAN_TUNNEL) != 0;
     member->is_asked = true;
+    if (m->acquaintance == MEMBERS_ALL_ABLE && !member->can_fetch) {
+        m->acquaintance = MEMBERS_ALL_ASKED;
+    }
     return abilities & (HEARSAY_CAN_STORE | HEARSAY_CAN_FETCH | HEARSAY_CAN_WATCH | ABILITIES_MORE) & ~before;
 }
 
 void abilities_forget_silence(struct members *m)
 {
-    m->are_all_asked = false;
+    m->acquaintance = MEMBERS_UNSURE;
     for (uint32_t slot = 0; slot < m->used; slot++) {
         members_at(m, slot)->is_asked &= members_at(m, slot)->can_fetch;
     }
@@ -68,7 +71,7 @@ void abilities_forget(struct members *m, uint32_t slot)
     member->can_tunnel = false;
     member->can_more = 0;
     member->is_asked = false;
-    m->are_all_asked = false;
+    m->acquaintance = MEMBERS_UNSURE;
 }
 
 uint32_t abilities_ask_digest(struct abilities *a, struct membership *b, struct turn *turn, uint32_t slot, uint64_t events_from)
@@ -89,14 +92,22 @@ static bool is_unknown(const struct members *m, uint32_t slot, const void *conte
     return slot != m->self && member->state == MESSAGE_STATE_ALIVE && !member->is_asked && !member->can_store && !member->can_fetch;
 }
 
-static bool has_unknown(const struct members *m)
+static enum members_acquaintance acquaintance_of(const struct members *m)
 {
-    for (uint32_t slot = 0; slot < m->used; slot++) {
-        if (is_unknown(m, slot, NULL) && members_is_living(m, slot)) {
-            return true;
+    enum members_acquaintance found = MEMBERS_ALL_ABLE;
+    for (uint32_t slot = 0; slot < m->used && found != MEMBERS_UNSURE; slot++) {
+        const struct member *member = members_at(m, slot);
+        members_fetch_record(m, slot);
+        if (!member->can_fetch && !member->can_store && members_is_other_living(m, slot, NULL)) {
+            found = is_unknown(m, slot, NULL) ? MEMBERS_UNSURE : MEMBERS_ALL_ASKED;
         }
     }
-    return false;
+    return found;
+}
+
+bool abilities_are_missing(const struct members *m)
+{
+    return m->acquaintance != MEMBERS_ALL_ABLE && acquaintance_of(m) != MEMBERS_ALL_ABLE;
 }
 
 void abilities_ask_some(struct abilities *a, struct membership *b, struct turn *turn, bool is_anew)
@@ -108,8 +119,10 @@ void abilities_ask_some(struct abilities *a, struct membership *b, struct turn *
             members_at(m, m->list[i])->is_asked = false;
         }
     }
-    m->are_all_asked = (m->are_all_asked && !is_anew) || !has_unknown(m);
-    if (m->are_all_asked) { /* the usual case, in which random draws would look at each member three times */
+    if (is_anew || m->acquaintance == MEMBERS_UNSURE) {
+        m->acquaintance = acquaintance_of(m);
+    }
+    if (m->acquaintance != MEMBERS_UNSURE) { /* the usual case, in which random draws would look at each member three times */
         members_choose_none(m, turn->rng, ABILITIES_FEW);
         return;
     }

@@ -55,4 +55,7 @@ void abilities_set_tunnel(struct members *m, uint32_t slot, bool can_tunnel);
 /* A message of the member shows one of ABILITIES_MORE. */
 void abilities_note(struct members *m, uint32_t slot, uint32_t ability);
 
+/* Is there another living member of which we do not know that it can fetch, or holds the store? */
+bool abilities_are_missing(const struct members *m);
+
 #endif
