@@ -51,7 +51,7 @@ static void rule_evicted(struct incidents *all, uint32_t p)
     const struct fact *order = tally_of(e, p, FACTS(EVICTED), back_ms).newest, *own = tally_of(e, p, FACTS(OUSTED), ANY_TIME).newest;
     bool has_obeyed = order != NULL && !party_is_listed(&e->parties[p]) && e->parties[p].status != HEARSAY_FAILED &&
                       tally_of(e, p, FACTS(GOODBYE), ANY_TIME).last_ms < order->last_ms + ORDER_MS;
-    if (has_obeyed) {
+    if (has_obeyed && own == NULL) {
         incident_prove(blame(all, CAUSE_EVICTED, p, order->last_ms), "Somebody ran `hearsay evict` on %s.",
                        order->text == NULL ? "another member" : order->text);
     } else if (own != NULL) {
