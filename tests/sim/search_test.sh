@@ -61,6 +61,11 @@ grep -q '[1-9][0-9]* exempted  *out-of-reach: ' "$work/tally" || fail 'exemption
 "$program" sim search --seed 1 --nodes 4..10 --duration 240 --trace >/dev/null 2>"$work/trace"
 grep -q 'n2: member-join n1 ' "$work/trace" || fail 'the trace does not show what nodes notice'
 
+# A member moves while a node dials its old address. All others move while a node without final probes is isolated.
+for moved in 700058 701807; do
+    "$program" sim search --store --nodes 3..4 --duration 120 --seed $moved >"$work/moved" || fail "$(cat "$work/moved")"
+done
+
 # A state sync reaches a node while it leaves.
 "$program" sim search --operators --seed 720704 --duration 240 >"$work/leave" || fail "$(cat "$work/leave")"
 

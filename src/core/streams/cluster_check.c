@@ -123,7 +123,7 @@ void cluster_check_note_foreign(struct streams *s, struct turn *turn, const stru
     struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_PUSH_PULL};
     uint32_t slot = members_find(m, pool_name(member));
     turn->counters->drop_foreign++;
-    if (slot == MEMBERS_NONE) {
+    if (slot == MEMBERS_NONE || !address_same_place(members_address(m, slot), &member->address)) { /* it may have moved since we dialled */
         return;
     }
     if (!is_inherited(m, slot)) {

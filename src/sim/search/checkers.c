@@ -320,6 +320,7 @@ void checkers_on_event_of_strangers(struct checkers *checkers, struct seat *seat
 static void check_conflict(struct checkers *checkers, const struct seat *seat, const char *name)
 {
     const struct seat *subject = cluster_find(checkers->cluster, name);
+    checkers->whole_since = checkers->cluster->world->now; /* they do not agree on the addresses yet */
     if (!checkers_exempt(checkers, EXEMPT_MOVED_NAME, subject != NULL && subject->is_moved)) {
         checkers_blame(checkers, "impossible things do not happen: %s hears of a second %s", seat->host->name, name);
     }

@@ -71,7 +71,7 @@
     X(NO_NUMBER_HOLDER, EVENT_NUMBERS, "only members of Serf can still tell the event") \
     X(HOLDER_OUT_OF_REACH, EVENT_REPORTS, "no holder has been a reachable member with the event for 10 s") \
     X(BELOW_SNAPSHOT_CLOCK, EVENT_REPORTS, "a node without a journal cannot tell whether it had the event") \
-    X(WRONG_CLOCK, WRITES_TAKEN, "a clock is wrong, or was within two minutes") \
+    X(WRONG_CLOCK, WRITES_TAKEN, "within two minutes, a clock was wrong, or a block held messages back so that it looked wrong") \
     X(NO_MEMORY, WRITES_TAKEN, "the run makes allocations fail") \
     X(ALL_HOLDERS_WIPED, WRITES_KEPT, "all disks that had the write are lost") \
     X(DELETE_FORGOTTEN, WRITES_KEPT, "a short forget_after_ms lets a deleted key return") \
