@@ -110,7 +110,7 @@ static void the_newest_of_a_name_stays_and_tapes_replay(void **state)
     world_until(w, b->events[HEARSAY_ITEM] == 1);
     send_file(b, "app", "small");
     world_until(w, a->events[HEARSAY_ITEM] == 2);
-    world_until(w, system("cmp small a/app && [ $(ls a/.hearsay | grep -vc cluster) -eq 3 ]") == 0);
+    world_until(w, system("cmp small a/app && [ $(ls a/.hearsay | grep -Evc 'cluster|seeds') -eq 3 ]") == 0);
     tear_down(b);
     struct hearsay_tape_result result;
     assert_true(hearsay_tape_replay("b.t", NULL, NULL, NULL, &result, failure, sizeof failure));

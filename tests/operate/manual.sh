@@ -207,7 +207,7 @@ on 3 systemctl reload hearsay
 within 'the renewed certificate is served' serves second
 on 3 curl -skf -H "Authorization: Bearer $(on 1 cat /etc/hearsay/http-read.token)" https://127.0.0.1:7380/metrics >/dev/null || fail 'no metrics'
 all_see 3
-warned_only_of 'Join failed.*nobody listens|certificate-not-loaded' # true if n2 starts late, or the reload comes late
+warned_only_of 'Join failed.*nobody listens|certificate-not-loaded|gate.* slow,' # true: n2 or the reload may be late, and a script waited
 
 # The disk of n1 is full for a while.
 mount -o "remount,size=$(df -k --output=used "$work/over1" | tail -n 1 | tr -d ' ')k" "$work/over1" || fail 'cannot fill the disk'
