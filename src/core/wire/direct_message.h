@@ -45,6 +45,7 @@ static inline void direct_message_encode(struct writer *w, bool is_frame, const 
 static inline bool direct_message_decode(struct hearsay_bytes in, bool is_frame, struct direct_message *m)
 {
     struct reader r = reader_of(in);
+    *m = (struct direct_message){0}; /* a datagram has no life */
     if (is_frame && reader_u8(&r) == MESSAGE_DIRECT) {
         m->flags = reader_u8(&r);
         m->offset = reader_u64(&r);
