@@ -362,6 +362,7 @@ static void note_wholeness(struct checkers *checkers)
         checkers->whole_since = now;
     }
     checkers->has_new_process |= starts != checkers->starts;
+    checkers->has_new_process |= cluster->strangers != NULL && cluster_running(cluster) < cluster->count; /* they start at our addresses */
     checkers->has_new_process &= now - checkers->whole_since < SETTLED_US;
     checkers->has_new_address &= checkers->has_new_process;
     checkers->starts = starts;
