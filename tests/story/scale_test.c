@@ -276,6 +276,20 @@ STORY(sites_of_any_size_get_news_and_are_watched)
     expect_agree_within(c, seconds(13), from_to(2, 40));
 }
 
+static void have_two_sites_without_rings(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    have_two_sites(c, options, number);
+    options->eager = 0;
+    options->suspicion_mult = 6;
+}
+
+STORY(without_rings_a_sweep_still_brings_all_confirmations)
+{
+    start_calm(c, have_two_sites_without_rings);
+    switch_off(c, from_to(1, 27));
+    expect_agree_within(c, seconds(17), from_to(28, 60));
+}
+
 STORY(an_event_crosses_between_two_sites_a_few_times)
 {
     static char payload[401];
