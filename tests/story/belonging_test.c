@@ -38,6 +38,8 @@ STORY(the_minority_of_a_split_refuses_writes_until_it_ends)
     expect_enough(c, 1, 20, true);
     partition(c, from_to(1, 11), from_to(12, 24));
     expect_sees_within(c, seconds(120), from_to(12, 20), from_to(1, 11), DEAD);
+    /* Until its verdicts, a node may draw too many controls from the other side, and count as isolated for a round. */
+    expect_sees_within(c, seconds(10), from_to(1, 11), from_to(12, 24), DEAD);
     expect_enough(c, 1, 11, true);
     expect_enough(c, 12, 20, false); /* 13 members, but 9 with a store */
     mend(c);
