@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * With the default options, 500 members ask one, and then some ask all. Each request gets its answer, and
- * after a pause the connections are still there. messages_test [ASKERS]; with 500, all ask all, which takes minutes.
+ * after a pause the connections are still there. messages_test [ASKERS]; with 500, all ask all.
  */
 #include "core/base/check.h"
 #include "sim/world/warm.h"

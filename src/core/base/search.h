@@ -27,6 +27,24 @@
         }                                                                                                                                  \
     }
 
+/* For lists that are linked by `next` and `previous`. */
+#define LIST_PUSH(list, item) \
+    do { \
+        (item)->previous = NULL; \
+        (item)->next = (list); \
+        if ((list) != NULL) { \
+            (list)->previous = (item); \
+        } \
+        (list) = (item); \
+    } while (0)
+#define LIST_TAKE(list, item) \
+    do { \
+        *((item)->previous == NULL ? &(list) : &(item)->previous->next) = (item)->next; \
+        if ((item)->next != NULL) { \
+            (item)->next->previous = (item)->previous; \
+        } \
+    } while (0)
+
 static inline bool is_among(const uint32_t *list, uint32_t count, uint32_t number)
 {
     for (uint32_t i = 0; i < count; i++) {

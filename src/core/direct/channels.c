@@ -7,6 +7,7 @@
 #include "core/streams/answers.h"
 #include "core/streams/conversations.h"
 #include "core/turn/outbox.h"
+#include "core/base/search.h"
 
 #define CHANNEL_BYTES_MAX (4u << 20) /* a channel below these limits takes one more message of any size */
 #define CHANNEL_MESSAGES_MAX 16384
@@ -20,7 +21,7 @@
 #define CHANNEL_IDLE_US 180000000u
 
 struct channel {
-    struct channel *next;
+    struct channel *next, *previous;
     struct timer timer;  /* number: the member's slot */
     struct buffer queue; /* records; those before `head` are done */
     size_t head;
@@ -30,21 +31,14 @@ struct channel {
     bool is_ready;
 };
 
-/* By stream, or by slot if stream is 0. */
-static struct channel **find_channel(struct direct *d, uint32_t stream, uint32_t slot)
+static struct channel *channel_to(const struct direct *d, uint32_t slot)
 {
-    struct channel **at = &d->channels;
-    while (*at != NULL && (stream != 0 ? (*at)->stream != stream : (*at)->timer.number != slot)) {
-        at = &(*at)->next;
-    }
-    return at;
+    return id_map_find(&d->channel_by_slot, slot);
 }
 
-/* NULL unless a channel has said hello on this stream. It takes no walk through all channels. */
 static struct channel *channel_of(const struct direct *d, uint32_t stream)
 {
-    const struct conversation *conversation = conversation_find(d->streams, stream);
-    return conversation == NULL ? NULL : conversation->channel;
+    return id_map_find(&d->channel_by_stream, stream);
 }
 
 static size_t oldest_size(const struct channel *c)
@@ -87,7 +81,10 @@ static void drop_stream(struct direct *d, struct turn *turn, struct channel *c, 
     if (conversation != NULL) {
         conversation_drop(d->streams, turn, conversation, true);
     }
-    c->stream = 0;
+    if (c->stream != 0) {
+        id_map_remove(&d->channel_by_stream, c->stream);
+        c->stream = 0;
+    }
     timers_set(turn->timers, &c->timer, turn->now + delay_us);
 }
 
@@ -101,19 +98,20 @@ static void end_channel(struct direct *d, struct turn *turn, struct channel *c, 
     }
     drop_stream(d, turn, c, 0);
     timers_cancel(turn->timers, &c->timer);
-    *find_channel(d, 0, c->timer.number) = c->next;
+    LIST_TAKE(d->channels, c);
+    id_map_remove(&d->channel_by_slot, c->timer.number);
     memory_free(turn->memory, c);
 }
 
 static void on_plain_connected(struct streams *s, struct turn *turn, struct conversation *conversation)
 {
-    const struct channel *c = *find_channel(s->direct, conversation->timer.number, 0);
+    const struct channel *c = channel_of(s->direct, conversation->timer.number);
     answers_send_user(turn, c->stream, bytes_of(c->queue.data + c->head + DIRECT_RECORD_HEAD, oldest_size(c) - DIRECT_RECORD_HEAD));
 }
 
 static void on_plain_end(struct streams *s, struct turn *turn, struct conversation *conversation, const struct conversation_failure *f)
 {
-    struct channel *c = *find_channel(s->direct, conversation->timer.number, 0);
+    struct channel *c = channel_of(s->direct, conversation->timer.number);
     if (f != NULL && !(f->is_closed && f->how == HEARSAY_CLOSE_END)) {
         end_channel(s->direct, turn, c, f->text);
         return;
@@ -163,8 +161,7 @@ static void send_queue(struct direct *d, struct turn *turn, struct channel *c)
 static void say_hello(void *context, struct turn *turn, uint32_t stream)
 {
     struct direct *d = context;
-    struct channel *c = *find_channel(d, stream, 0);
-    conversation_find(d->streams, stream)->channel = c;
+    struct channel *c = channel_of(d, stream);
     const struct identity *self = members_at(d->members, d->members->self)->identity;
     struct hearsay_bytes to = bytes_of_string(members_name(d->members, c->timer.number));
     send_bytes(d, turn, c, (struct direct_message){.from = pool_name(self), .to = to, .limit = stream, .life = self->life});
@@ -223,7 +220,7 @@ static bool on_direct_frame(void *context, struct turn *turn, uint32_t stream, c
 
 static void on_direct_closed(void *context, struct turn *turn, uint32_t stream)
 {
-    struct channel *c = *find_channel(context, stream, 0);
+    struct channel *c = channel_of(context, stream);
     if (c == NULL) {
         inlets_on_closed(context, turn, stream);
     } else if (c->is_ready) {
@@ -264,6 +261,10 @@ void channels_deinit(struct direct *d, struct turn *turn)
         memory_free(turn->memory, d->tables[i]);
     }
     inlets_end_all(d, turn);
+    id_map_deinit(&d->channel_by_slot, turn->memory);
+    id_map_deinit(&d->channel_by_stream, turn->memory);
+    id_map_deinit(&d->inlet_by_slot, turn->memory);
+    id_map_deinit(&d->inlet_by_stream, turn->memory);
     buffer_deinit(&d->frame);
 }
 
@@ -287,15 +288,18 @@ static void connect_channel(struct direct *d, struct turn *turn, struct channel 
     }
     if (!is_able) {
         abilities_ask(d->streams->abilities, d->streams->membership, turn, c->timer.number);
-    } else if (c->stream == 0) {
+    } else if (c->stream == 0 && id_map_reserve(&d->channel_by_stream, turn->memory)) {
         c->stream = is_plain ? conversation_start(d->streams, turn, &plain_purpose, to) : links_open(turn, MESSAGE_DIRECT, to);
+        if (c->stream != 0) {
+            id_map_insert(&d->channel_by_stream, c->stream, c);
+        }
     }
     timers_set(turn->timers, &c->timer, turn->now + (c->stream == 0 ? CHANNEL_RETRY_MOST_US : CHANNEL_CHECK_US));
 }
 
 void channels_on_timer(struct direct *d, struct turn *turn, uint32_t slot)
 {
-    struct channel *c = *find_channel(d, 0, slot);
+    struct channel *c = channel_to(d, slot);
     if (c->is_ready) {
         check_link(d, turn, c);
     } else {
@@ -303,12 +307,25 @@ void channels_on_timer(struct direct *d, struct turn *turn, uint32_t slot)
     }
 }
 
+/* NULL if memory is out. */
+static struct channel *add_channel(struct direct *d, struct turn *turn, uint32_t slot)
+{
+    struct channel *c = id_map_reserve(&d->channel_by_slot, turn->memory) ? memory_zeros(turn->memory, sizeof *c) : NULL;
+    if (c == NULL) {
+        return NULL;
+    }
+    *c = (struct channel){.timer = {.kind = TIMER_CHANNEL, .number = slot}, .queue.memory = turn->memory, .used_at = turn->now};
+    LIST_PUSH(d->channels, c);
+    id_map_insert(&d->channel_by_slot, slot, c);
+    timers_set(turn->timers, &c->timer, turn->now + 1);
+    return c;
+}
+
 hearsay_err channels_send(struct direct *d, struct turn *turn, uint32_t slot, struct hearsay_bytes message, uint32_t *ticket)
 {
-    struct channel **at = find_channel(d, 0, slot), *c = *at;
-    if (c == NULL && (c = *at = memory_zeros(turn->memory, sizeof *c)) != NULL) {
-        *c = (struct channel){.timer = {.kind = TIMER_CHANNEL, .number = slot}, .queue.memory = turn->memory, .used_at = turn->now};
-        timers_set(turn->timers, &c->timer, turn->now + 1);
+    struct channel *c = channel_to(d, slot);
+    if (c == NULL) {
+        c = add_channel(d, turn, slot);
     }
     bool is_full = c != NULL && (c->messages >= CHANNEL_MESSAGES_MAX || c->queue.size - c->head >= CHANNEL_BYTES_MAX);
     if (is_full || d->queued >= CHANNELS_BYTES_MAX) {
@@ -331,7 +348,7 @@ hearsay_err channels_send(struct direct *d, struct turn *turn, uint32_t slot, st
 
 void channels_on_member(struct direct *d, struct turn *turn, uint32_t slot, enum member_change change)
 {
-    struct channel *c = *find_channel(d, 0, slot);
+    struct channel *c = channel_to(d, slot);
     const struct member *member = members_at(d->members, slot);
     if (c != NULL && (!members_lives(member) || (change == MEMBERS_RESTARTED && lives_differ(c->life, member->identity->life)))) {
         end_channel(d, turn, c, members_lives(member) ? "the member has restarted" : "the member has failed or left");

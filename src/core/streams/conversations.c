@@ -22,22 +22,21 @@ void conversations_deinit(struct streams *s, struct hearsay_pool *pool, const st
         pool_release(pool, c->target);
         memory_free(memory, c);
     }
+    id_map_deinit(&s->by_id, memory);
 }
 
 struct conversation *conversation_find(struct streams *s, uint32_t id)
 {
-    struct conversation *c = s->buckets[id % STREAMS_BUCKETS];
-    while (c != NULL && c->timer.number != id) {
-        c = c->in_bucket;
-    }
-    return c;
+    return id_map_find(&s->by_id, id);
 }
 
 static void assign_stream_id(struct streams *s, struct conversation *c)
 {
-    c->timer.number = s->last_id += 1 + (s->last_id == UINT32_MAX);
-    c->in_bucket = s->buckets[s->last_id % STREAMS_BUCKETS];
-    s->buckets[s->last_id % STREAMS_BUCKETS] = c;
+    do {
+        s->last_id++;
+    } while (s->last_id == 0 || conversation_find(s, s->last_id) != NULL); /* ids wrap around */
+    c->timer.number = s->last_id;
+    id_map_insert(&s->by_id, s->last_id, c);
 }
 
 static uint32_t *open_count_of(struct streams *s, const struct conversation *c)
@@ -51,7 +50,7 @@ static uint32_t *open_count_of(struct streams *s, const struct conversation *c)
 struct conversation *conversation_add(struct streams *s, struct turn *turn, const struct purpose *purpose,
                                       const struct hearsay_address *address)
 {
-    struct conversation *c = memory_zeros(turn->memory, sizeof *c);
+    struct conversation *c = id_map_reserve(&s->by_id, turn->memory) ? memory_zeros(turn->memory, sizeof *c) : NULL;
     if (c == NULL) {
         turn->counters->drop_no_memory++;
         return NULL;
@@ -63,11 +62,7 @@ struct conversation *conversation_add(struct streams *s, struct turn *turn, cons
     c->is_exempt = purpose != NULL && purpose->is_exempt;
     c->is_inbound = purpose == NULL;
     stream_reader_init(&c->reader, turn->envelope, c->is_inbound);
-    c->next = s->first;
-    if (c->next != NULL) {
-        c->next->previous = c;
-    }
-    s->first = c;
+    LIST_PUSH(s->first, c);
     return c;
 }
 
@@ -81,7 +76,7 @@ static void hang_up(struct streams *s, struct turn *turn, struct conversation *c
         }
     }
     c->is_open = false;
-    LIST_UNLINK(conversation, s->buckets[c->timer.number % STREAMS_BUCKETS], c, in_bucket);
+    id_map_remove(&s->by_id, c->timer.number);
     timers_cancel(turn->timers, &c->timer);
     stream_reader_deinit(&c->reader);
     if (c->has_frames) {
@@ -92,10 +87,7 @@ static void hang_up(struct streams *s, struct turn *turn, struct conversation *c
 void conversation_drop(struct streams *s, struct turn *turn, struct conversation *c, bool has_stream)
 {
     hang_up(s, turn, c, has_stream);
-    *(c->previous == NULL ? &s->first : &c->previous->next) = c->next;
-    if (c->next != NULL) {
-        c->next->previous = c->previous;
-    }
+    LIST_TAKE(s->first, c);
     pool_release(s->pool, c->target);
     memory_free(turn->memory, c);
 }

@@ -37,7 +37,7 @@ struct purpose {
 enum stage { STAGE_WAITING, STAGE_CONNECTING, STAGE_TALKING };
 
 struct conversation {
-    struct conversation *next, *previous, *in_bucket;
+    struct conversation *next, *previous;
     struct timer timer;            /* number: id */
     const struct purpose *purpose; /* NULL = we answer */
     enum stage stage;
@@ -59,10 +59,8 @@ struct conversation {
     bool is_merged;                       /* MEET: the first exchange is over */
     struct frames frames;                 /* LINK, and answers that turned out to be links */
     const struct link_listener *listener; /* of the frames; NULL until the first one arrived on an inbound link */
-    struct channel *channel;              /* of a link for messages, one of these two */
-    struct inlet *inlet;
-    uint64_t queued, unsent; /* bytes of frames in the outbox, and at the host */
-    bool was_full;           /* it continues when it has room */
+    uint64_t queued, unsent;              /* bytes of frames in the outbox, and at the host */
+    bool was_full;                        /* it continues when it has room */
     bool has_frames, has_spoken;
     bool is_inbound;
     bool is_ping;   /* it has its own deadline, and silence is no fault */

@@ -61,6 +61,7 @@ void host_destroy(struct host *host)
     forget_waiting(host);
     hearsay_destroy(host->node);
     disk_deinit(&host->disk);
+    id_map_deinit(&host->end_by_stream, &memory_system);
     for (unsigned i = 0; i < BARRIERS; i++) {
         free(host->barred[i].hosts);
     }

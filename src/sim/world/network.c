@@ -296,7 +296,7 @@ void network_hear(struct host *host, struct parcel *parcel)
     }
     switch (parcel->type) {
     case PARCEL_ACCEPT:
-        end->stream = hearsay_stream_accepted(host->node, host_now(host), &parcel->from);
+        pipe_name_end(end, hearsay_stream_accepted(host->node, host_now(host), &parcel->from));
         if (end->stream == 0) {
             reset_other(world, pipe, parcel->side);
             pipe_close_end(world, pipe, parcel->side);

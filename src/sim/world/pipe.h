@@ -36,6 +36,8 @@ void pipe_release(struct world *world, struct pipe *pipe);
 struct pipe *pipe_find(const struct host *host, uint32_t stream, uint8_t *side);
 /* An end that just became open counts as a reference; closing gives it back (and may free the pipe). */
 void pipe_open_end(struct pipe *pipe, uint8_t side, struct host *host, uint32_t stream);
+/* The node has given an open end this id; 0 = none. */
+void pipe_name_end(struct pipe_end *end, uint32_t stream);
 void pipe_close_end(struct world *world, struct pipe *pipe, uint8_t side);
 void pipe_drop_segments(struct world *world, struct pipe *pipe, uint8_t side);
 
