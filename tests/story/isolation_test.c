@@ -124,6 +124,22 @@ static void tell_everyone(struct story *c, const uint8_t *bytes, size_t size)
     }
 }
 
+static void gossip_slowly(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c, (void)number;
+    options->eager = 0;
+}
+
+STORY(a_forged_leave_is_refuted_in_time_although_gossip_is_slow)
+{
+    uint8_t bytes[128];
+    start_with(c, 20, gossip_slowly);
+    tell_everyone(c, bytes, lie(bytes, 5, 1, "n5", "n5"));
+    expect_sees_within(c, ms(1), n1, n5, SUSPECT);
+    advance(c, seconds(5));
+    expect_never_told(c, everyone, HEARSAY_MEMBER_LEAVE, n5);
+}
+
 STORY(a_liar_gets_nobody_declared_dead_whatever_incarnation_it_names)
 {
     static const uint32_t incarnations[] = {1, 2, 5, 1000, 2000000, UINT32_MAX - 1, UINT32_MAX};

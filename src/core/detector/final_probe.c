@@ -66,12 +66,23 @@ void final_probe_answer(const struct detector *d, struct turn *turn, const struc
     packing_send_parts(turn, to, parts, d->members->is_leaving ? 1 : 2, false);
 }
 
+/* An ack ends a suspicion, but only a refutation undoes a leave message. An accused member answers with one. */
+static void recheck_suspect(struct detector *d, struct turn *turn, const struct suspicion *s)
+{
+    uint32_t slot = s->timer.number;
+    if (s->kind == SUSPICION_LEAVING) {
+        ping_table_send_accusation(d, turn, slot, ping_table_add(&d->pings, turn, PING_FINAL, slot));
+    } else {
+        survey_repeat_over_tcp(d, turn, slot, ping_table_send(d, turn, PING_FINAL, slot, 0));
+    }
+}
+
 void final_probe_on_timer(struct detector *d, struct turn *turn, uint32_t slot)
 {
     struct suspicion *s = suspicion_find(&d->membership->suspicions, slot);
     CHECK(s != NULL);
     if (suspicion_take_recheck(s, turn)) {
-        survey_repeat_over_tcp(d, turn, slot, ping_table_send(d, turn, PING_FINAL, slot, 0));
+        recheck_suspect(d, turn, s);
         suspicion_arm(s, turn);
     } else if (detection_has_final_probe(turn->options)) {
         judge_suspect(d, turn, s);
