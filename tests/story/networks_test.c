@@ -395,3 +395,16 @@ int main(int argc, char **argv)
 {
     return story_main(argc, argv);
 }
+
+STORY(a_near_member_gets_its_verdict_although_all_others_are_far)
+{
+    static const struct link far = {.latency_us = 200000};
+    start(c, 7);
+    for (unsigned i = 3; i <= 7; i++) {
+        host_of(c, n(i))->link = &far;
+    }
+    advance(c, seconds(60));
+    switch_off(c, n2);
+    expect_sees_within(c, seconds(25), n3, n2, DEAD);
+    expect_sees_within(c, seconds(3), n1, n2, DEAD);
+}

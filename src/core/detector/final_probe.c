@@ -22,6 +22,7 @@ static void ask(struct detector *d, struct turn *turn, struct suspicion *s)
 {
     uint32_t slot = s->timer.number, sequence = ping_table_add(&d->pings, turn, PING_FINAL, slot);
     suspicion_await(s, sequence, turn->now);
+    suspicion_set_distance(s, round_trips_far_us(d, turn, slot));
     ping_table_send_accusation(d, turn, slot, sequence);
     round_trips_time(d, turn, sequence);
     survey_repeat_over_tcp(d, turn, slot, sequence);
@@ -36,10 +37,22 @@ static enum connectivity connectivity_at(const struct detector *d, const struct 
     return turn->now < d->membership->healing_until ? CONNECTIVITY_HEALING : CONNECTIVITY_CONNECTED;
 }
 
+/* A probe counts only with its controls. They may be farther than the suspect, and a new probe would begin the wait for them anew. */
+static void prolong_wait(const struct detector *d, const struct turn *turn, struct suspicion *s, enum connectivity connectivity)
+{
+    uint64_t wait_us = round_trips_far_us(d, turn, s->timer.number);
+    if (connectivity == CONNECTIVITY_IN_DOUBT) {
+        wait_us = round_trips_timeout_us(d, turn, MEMBERS_NONE);
+    }
+    if (wait_us > s->far_us) {
+        suspicion_set_distance(s, wait_us);
+    }
+}
+
 static void judge_suspect(struct detector *d, struct turn *turn, struct suspicion *s)
 {
-    suspicion_set_distance(s, round_trips_far_us(d, turn, s->timer.number));
     enum connectivity connectivity = connectivity_at(d, turn, s->pinged_at);
+    prolong_wait(d, turn, s, connectivity);
     bool has_missed_probe = s->due_at <= turn->now && has_been_silent(s, turn);
     uint16_t silent_probes = has_missed_probe ? (uint16_t)(s->silent_probes + 1) : 0; /* a verdict needs a fresh silence */
     if (verdict_is_death(s->kind, connectivity, silent_probes)) {
