@@ -83,7 +83,7 @@ struct cluster_report {
     size_t mark_count;
     struct trouble_report troubles;
     struct report_cost cost;
-    void (*on_look)(const struct cluster_report *report, void *context); /* after each simulated second; may be NULL */
+    void (*on_progress)(const struct cluster_report *report, void *context); /* now and then during the run; may be NULL */
     void *context;
     double seconds;                   /* watched */
     double converged_s;               /* since when all have agreed, at the end; -1 = they do not */
