@@ -69,7 +69,7 @@ done
 h12=$pid
 within "h11 sees h12" sees 11 h12 alive
 kill -STOP "$h12"
-finds frozen '^problem +h12 at .* accepts connections .* frozen or overloaded' "$net.11"
+finds frozen '^problem +h12 at .* accepts connections but sends nothing' "$net.11"
 within "suspected" shows suspected '^warning +h12 is currently suspected' --timeout 200 "$net.11"
 kill -CONT "$h12"
 within "h12 is well again" says 0 '^2 of 2 members reported .*they agree' "$net.11"
@@ -86,7 +86,7 @@ within "healed" says 0 '^3 of 3 members reported .*they agree' "$net.1"
 
 # dead, and its address taken over by another node
 kill -9 "$h3"
-finds down "^problem +h3 is down: it does not answer at $net.3:7946" "$net.1"
+finds down "^problem +h3 does not answer at $net.3:7946" "$net.1"
 ours h9 3 --join "$net.1"
 within "h9 is met" sees 1 h9 alive
 notes address-reused "^note +h3 should be at $net.3:7946, but h9 answers there" "$net.1"

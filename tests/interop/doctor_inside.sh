@@ -78,12 +78,13 @@ kill -9 "$stray"
 # Silence is no proof that the process has ended, but a refusal is.
 drop ip daddr $net.3
 drop ip saddr $net.3
-finds down '^problem +p3 is cut off, or its host is down'
+finds down '^problem +p3 does not answer'
+expect 1 '^problem +p3 answers on no path'
 has_line "$work/out" "p3 is at $net.3:7946, pod-3.pods.test" || fail 'the finding does not say where p3 is'
-! has_line "$work/out" 'start it again' || fail 'a restart does not repair the network'
+! has_line "$work/out" 'Start the agent again' || fail 'a restart does not repair the network'
 drop ip daddr $net.2
-finds cut-off '^problem +p1, on this host, is probably cut off: none of the 2 others answers'
+finds cut-off '^problem +only p1, on this host, answers'
 kill -9 "$third"
 mend
-finds down '^problem +p3 is down'
-has_line "$work/out" 'start it again' || fail 'a dead process needs a start'
+expect 1 '^problem +The process of p3 is gone'
+has_line "$work/out" 'Start the agent again' || fail 'a dead process needs a start'

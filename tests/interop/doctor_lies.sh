@@ -171,5 +171,5 @@ seq 1 2100 | while read -r each; do
 done >"$work/view"
 echo "crowd $net.37:7946 alive 1" >>"$work/view"
 lies serve 37 "$work/view"
-finds down '^problem +m2100 is down' "$net.37"
+finds down '^problem +m2100 does not answer' "$net.37"
 exit 0

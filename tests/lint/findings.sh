@@ -13,7 +13,7 @@ complain() {
 
 # kinds are the first words in quotes that follow a severity, two of them where it depends
 kinds=$(cat src/cli/doctor/diagnosis_*.c | tr '\n' ' ' | grep -oE 'FINDING_[A-Z]+( : FINDING_[A-Z]+)?,[^"]*"[a-z-]+"( : "[a-z-]+")?' | grep -oE '"[a-z-]+"' | tr -d '"' | sort -u)
-calls=$(cat src/cli/doctor/diagnosis_*.c | grep -o 'findings_add(' | wc -l)
+calls=$(cat src/cli/doctor/diagnosis_*.c | grep -oE 'findings_(add|observe)\(' | wc -l)
 [ "$(echo "$kinds" | wc -l)" -ge "$calls" ] || complain "of $calls findings in the source only these could be read: $(echo "$kinds" | tr "\n" " ")"
 expected=$(grep -ohE '^ *(within "[^"]*" )?(finds|notes|shows) [a-z-]+ ' tests/interop/*.sh | sed 's/ $//; s/.* //' | sort -u)
 for kind in $kinds; do

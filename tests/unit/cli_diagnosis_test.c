@@ -11,6 +11,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -154,12 +155,38 @@ static void who_is_dead_to_all_is_down(void **state)
     (void)state;
     PICTURE("AAF", "AAF", "-");
     judge();
-    assert_non_null(strstr(f.at[0].sentence, "n2 is down"));
+    assert_non_null(strstr(f.at[0].sentence, "n2 does not answer"));
     expect_kinds("down");
     PICTURE("AAL", "AAL", "-"); /* it said goodbye */
     c.subjects[2].has_left = true;
     judge();
     expect_kinds("");
+}
+
+static bool advises(const char *words)
+{
+    struct incidents incidents;
+    judge();
+    struct evidence *e = diagnosis_of_incidents(&c, &f, &incidents);
+    incidents_deinit(&incidents);
+    evidence_destroy(e);
+    return strstr(f.at[0].next, words) != NULL;
+}
+
+static void only_a_proven_cause_gives_a_remedy(void **state)
+{
+    (void)state;
+    PICTURE("AAF", "AAF", "-");
+    assert_true(advises("The cause is not known"));
+    expect_kinds("down");
+    PICTURE("AAFF", "AAFF", "-", "-");
+    c.looks[2].inspection.tcp_error = c.looks[3].inspection.tcp_error = ECONNREFUSED;
+    assert_true(advises("force-leave n2"));
+    expect_kinds("down");
+    PICTURE("AAFF", "AAFF", "-", "-");
+    c.looks[2].inspection.tcp_error = c.looks[3].inspection.tcp_error = ETIMEDOUT;
+    assert_false(advises("force-leave"));
+    expect_kinds("down");
 }
 
 static void suspects_newcomers_and_leavers_are_warnings(void **state)
@@ -376,6 +403,7 @@ int main(void)
         cmocka_unit_test(who_is_dead_to_some_only_is_lost_one_way),
         cmocka_unit_test(the_dead_whom_some_still_believe_are_told),
         cmocka_unit_test(who_is_dead_to_all_is_down),
+        cmocka_unit_test(only_a_proven_cause_gives_a_remedy),
         cmocka_unit_test(suspects_newcomers_and_leavers_are_warnings),
         cmocka_unit_test(silence_behind_an_open_port_is_a_frozen_node),
         cmocka_unit_test(one_name_at_two_addresses_is_a_conflict_of_names),

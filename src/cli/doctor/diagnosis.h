@@ -19,7 +19,8 @@ void diagnosis_of_views(const struct census *c, bool is_split, struct findings *
 bool diagnosis_of_cluster(const struct census *c, struct findings *f);
 /* Adds the problems that the members report themselves. The findings borrow from the result: release it after them. */
 struct problem_set diagnosis_of_reports(const struct census *c, struct findings *f);
-/* Finds the incidents, and marks the findings that they explain. The incidents borrow from the result, and that from the census. */
+/* Finds the incidents, and gives their remedies to the findings that they explain. The incidents borrow from the result, and that from
+ * the census. */
 struct evidence *diagnosis_of_incidents(const struct census *c, struct findings *f, struct incidents *out);
 
 #endif

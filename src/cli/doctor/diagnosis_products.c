@@ -87,9 +87,10 @@ static void compare_states(const struct census *c, struct findings *f)
         }
         if (one == NULL) {
             one = findings_add(f, FINDING_WARNING, "state-differs",
-                               "right after a change this is normal; if it outlasts a push/pull interval (1 min), state syncs between them fail: "
+                               "right after a change this is normal; if it lasts longer than a minute, state syncs between them fail: "
                                "check their logs, and TCP in both directions",
-                               "members agree on who is there, but not on %s", p->kind == PRODUCT_ALERTMANAGER ? "silences" : "which keys exist");
+                               "members agree on who is there, but not on %s",
+                               p->kind == PRODUCT_ALERTMANAGER ? "silences" : "which keys exist");
             product_describe(other, text, sizeof text);
             finding_show(one, "%s: %s", census_name(c, first), text);
         }

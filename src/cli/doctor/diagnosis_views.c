@@ -80,22 +80,17 @@ static void compare_verdicts(const struct census *c, const struct poll *p, uint3
     const char *name = c->subjects[s].name;
     bool is_here = is_reached(c, s);
     if (is_here && p->failed_count > 0) {
-        show_sides(findings_add(f, FINDING_PROBLEM, p->up_count > 0 ? "one-way" : "buried-alive",
-                                "test UDP and TCP between it and those members, in both directions",
-                                "%s answers, but %u of %u members consider it failed%s", name, p->failed_count + p->unknown_count,
-                                p->observers, p->unknown_count > 0 ? " or have forgotten it" : ""),
+        show_sides(findings_observe(f, FINDING_PROBLEM, p->up_count > 0 ? "one-way" : "buried-alive",
+                                    "%s answers, but %u of %u members consider it failed%s", name, p->failed_count + p->unknown_count,
+                                    p->observers, p->unknown_count > 0 ? " or have forgotten it" : ""),
                    c, p);
     } else if (!is_here && p->up_count > 0 && p->failed_count > 0) {
-        show_sides(
-            findings_add(
-                f, FINDING_PROBLEM, "still-believed",
-                "look again after a push/pull interval",
-                "%s is failed for %u of %u members and alive for the others", name, p->failed_count, p->observers),
-            c, p);
+        show_sides(findings_observe(f, FINDING_PROBLEM, "still-believed", "%s is failed for %u of %u members and alive for the others",
+                                    name, p->failed_count, p->observers),
+                   c, p);
     } else if (is_here && p->unknown_count > 0 && p->up_count > 0) {
-        show_sides(findings_add(f, FINDING_WARNING, "unheard",
-                                "right after a join this is normal; otherwise they never knew it or have forgotten it: join them to each other",
-                                "%u of %u members do not know %s, which is alive", p->unknown_count, p->observers, name),
+        show_sides(findings_observe(f, FINDING_WARNING, "unheard", "%u of %u members do not know %s, which is alive", p->unknown_count,
+                                    p->observers, name),
                    c, p);
     }
     if (is_here && p->left_count > 0) {
@@ -105,9 +100,8 @@ static void compare_verdicts(const struct census *c, const struct poll *p, uint3
     }
     if (p->suspect_count > 0) {
         char list[CENSUS_LIST];
-        finding_show(findings_add(f, FINDING_WARNING, "suspected",
-                                  "if this repeats, check its CPU, its UDP path, and those of the members that suspect it",
-                                  "%s is currently suspected by %u of %u members", name, p->suspect_count, p->observers),
+        finding_show(findings_observe(f, FINDING_WARNING, "suspected", "%s is currently suspected by %u of %u members", name,
+                                      p->suspect_count, p->observers),
                      "suspected by %s", census_list(c, p->suspect, p->suspect_count, list));
     }
 }
@@ -136,8 +130,8 @@ static void compare_addresses(const struct census *c, uint32_t s, struct finding
     char here[64], there[64];
     hearsay_address_text(&c->addresses[first], here, sizeof here);
     hearsay_address_text(&c->addresses[other], there, sizeof there);
-    struct finding *one = findings_add(f, FINDING_PROBLEM, "name-conflict", "two nodes use this name: rename one, or stop it",
-                                       "some members see %s at %s, others at %s", c->subjects[s].name, here, there);
+    struct finding *one =
+        findings_observe(f, FINDING_PROBLEM, "name-conflict", "some members see %s at %s, others at %s", c->subjects[s].name, here, there);
     finding_show(one, "%s says %s", census_name(c, says_first), here);
     finding_show(one, "%s says %s", census_name(c, says_other), there);
 }
@@ -150,9 +144,9 @@ static void compare_tags(const struct census *c, uint32_t s, struct findings *f)
         newest = claim_is_up(claim) && claim.incarnation > newest ? claim.incarnation : newest;
     }
     if (newest > RESTLESS) {
-        findings_add(f, FINDING_NOTE, "restless", "if it is often suspected, check its load and its UDP path",
-                     "%s is in its %uth incarnation: it has refuted suspicions or changed its tags that often", c->subjects[s].name,
-                     newest);
+        findings_observe(f, FINDING_NOTE, "restless",
+                         "%s is in its %uth incarnation: it has refuted suspicions or changed its tags that often", c->subjects[s].name,
+                         newest);
     }
     for (uint32_t i = 0; i < c->view_count; i++) {
         struct claim claim = census_claim(c, i, s);
@@ -162,8 +156,8 @@ static void compare_tags(const struct census *c, uint32_t s, struct findings *f)
         if (first == CENSUS_NONE) {
             first = i;
         } else if (claim.tags != census_claim(c, first, s).tags) {
-            finding_show(findings_add(f, FINDING_PROBLEM, "tags-differ", "two nodes use this name, or one of the members that report it is faulty",
-                                      "%s has different tags in different views of the same incarnation", c->subjects[s].name),
+            finding_show(findings_observe(f, FINDING_PROBLEM, "tags-differ",
+                                          "%s has different tags in different views of the same incarnation", c->subjects[s].name),
                          "%s and %s contradict each other at incarnation %u", census_name(c, first), census_name(c, i), newest);
             return;
         }

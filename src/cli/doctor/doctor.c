@@ -78,8 +78,12 @@ static void print_text(struct census *c, const struct findings *f, const struct 
     } else {
         printf("%zu finding%s\n", serious, serious == 1 ? "" : "s");
     }
-    for (size_t i = 0; i < json_array_size(incidents); i++) {
-        print_incident(c, json_array_get(incidents, i), severity_of(f, i));
+    for (enum severity severity = FINDING_PROBLEM; severity <= FINDING_NOTE; severity++) {
+        for (size_t i = 0; i < json_array_size(incidents); i++) {
+            if (severity_of(f, i) == severity) {
+                print_incident(c, json_array_get(incidents, i), severity);
+            }
+        }
     }
     for (size_t i = 0; i < f->count; i++) {
         if (is_whole || f->at[i].incident < 0) {

@@ -32,6 +32,8 @@ struct findings {
 /* Adds one; the answer lives until the next. */
 struct finding *findings_add(struct findings *f, enum severity severity, const char *kind, const char *next, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
+/* Adds a symptom, which names no cause. diagnosis_of_incidents gives it the next step. */
+#define findings_observe(f, severity, kind, ...) findings_add(f, severity, kind, "", __VA_ARGS__)
 /* Appends a name, quoted for the shell, to the command with which `next` ends. Returns finding. */
 struct finding *finding_name(struct finding *finding, const char *name);
 void finding_show(struct finding *finding, const char *format, ...) __attribute__((format(printf, 2, 3)));
