@@ -120,6 +120,12 @@ def failure(tab: Tab, n1: Agent, n3: Agent) -> None:
     tab.click("#tab-members")
     tab.shows("[data-name=n3]", "failed")
     assert tab.text("[data-name=n3] .rtt") == "–"
+    tab.js("""void Promise.all([import("./draw.js"), import("./store.js")]).then(([{ troubles }, { inShort }]) => {
+        troubles.set("far", { cause: "partition" });
+        window.storeStatus = inShort({}, []).status;
+        troubles.delete("far");
+    })""")
+    within("the store is not green in a partition from unknown replicas", lambda: tab.js("window.storeStatus ?? ''") == "suspect")
 
 
 def screens(tab: Tab) -> None:

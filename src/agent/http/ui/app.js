@@ -12,7 +12,7 @@ import { moveFocus, showMembers } from "./members.js";
 import { noteAnswer, noteSilence, refreshProblems } from "./problems.js";
 import { refreshServices, showServices } from "./services.js";
 import { refreshSpread } from "./spread.js";
-import { inShort, showStore } from "./store.js";
+import { inShort, isApart, showStore } from "./store.js";
 import { refreshEarlier, refreshTimeline, showDiagnoses, showTimeline } from "./timeline.js";
 
 const STATUSES = ["failed", "suspect", "leaving", "alive", "left"];
@@ -115,10 +115,9 @@ async function refreshTroubles() {
 function showHealth() {
   if (before === null || state.problems === null || document.body.classList.contains("is-stale")) return;
   const isReady = !state.problems.some((problem) => problem.blocks_readiness && problem.nodes?.includes(before.name) !== false);
-  const isApart = [...troubles.values()].some((one) => one.cause === "partition");
   const fault = [!isReady && "not ready", troubles.get(before.name)?.cause, before.health_score > 0 && `score ${before.health_score}`].find(Boolean);
-  at("tile-health").textContent = fault ?? (isApart ? "ready" : "healthy");
-  at("tile-health").className = `value ${fault ? "suspect" : ""}${fault || isApart ? "" : "alive"}`;
+  at("tile-health").textContent = fault ?? (isApart() ? "ready" : "healthy");
+  at("tile-health").className = `value ${fault ? "suspect" : ""}${fault || isApart() ? "" : "alive"}`;
   if (state.store) refreshStore(state.store);
 }
 

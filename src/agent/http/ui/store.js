@@ -9,6 +9,9 @@ const FRESH_S = 60;
 const BEHIND = /^(disk-|store-|partition|frozen|host-silent|process-gone|wrong-)/; // a replica in such trouble misses writes
 const isBehind = (name) => BEHIND.test(troubles.get(name)?.cause ?? "");
 
+// The other side of a partition may have replicas with which this node has never compared.
+export const isApart = () => [...troubles.values()].some((one) => one.cause === "partition");
+
 // Epochs are seconds since 1970; a root is of an epoch some seconds old by nature.
 export function agreement(peer, store) {
   const behind = store.root_epoch - peer.equal_epoch;
@@ -21,7 +24,7 @@ export function agreement(peer, store) {
 
 export function inShort(store, peers) {
   const found = peers.filter((p) => p.up || isBehind(p.name)).map((p) => agreement(p, store)[0]), equal = found.filter((one) => one === "alive").length;
-  return { up: found.length, equal, status: found.includes("suspect") ? "suspect" : equal === found.length ? "alive" : "" }; // "": some are not compared yet
+  return { up: found.length, equal, status: isApart() || found.includes("suspect") ? "suspect" : equal === found.length ? "alive" : "" }; // "": some are not compared yet
 }
 
 export function showStore({ store, peers }) {
@@ -32,7 +35,7 @@ export function showStore({ store, peers }) {
   const { up, equal, status } = inShort(store, peers);
   const word = up === 0 ? "No other member has the store." : equal < up ? `${equal} of ${up} other replicas have the same entries.`
     : up === 1 ? "The other replica has the same entries." : up === 2 ? "Both other replicas have the same entries." : `All ${up} other replicas have the same entries.`;
-  at("store-word").textContent = word;
+  at("store-word").textContent = isApart() ? `${word} Replicas beyond the partition miss new writes.` : word;
   at("store-word").className = `verdict ${status}`;
   facts(at("store-facts"), {
     entries: short(store.entries), size: bytes(store.bytes), tombstones: store.tombstones, memory: bytes(store.memory_bytes),
