@@ -520,6 +520,41 @@ def handlers_and_settings_that_cannot_work_are_reported(stage: Stage) -> None:
     ends(a, "handler-failing")
 
 
+def only_scripts_that_cannot_run_are_reported(stage: Stage) -> None:
+    file, plain = stage.work / "agent.json", stage.work / "plain"
+    plain.touch()
+    (stage.work / "found.sh").symlink_to("/bin/true")
+    file.write_text("{}")
+    a = agent(stage, 1, "--config-file", str(file), PATH=f"{os.environ['PATH']}:{stage.work}")
+    fine = ["found.sh -v", ". /dev/null", "exit 0", "A=/none true", "/none || true", "$HOME/x.sh", "~/x.sh", "/bin/tru?", "'/bin/'true",
+            ">/dev/null true", "exec 2>/dev/null", "#/none", os.path.relpath("/bin/true")]
+
+    def reports(words: str, *handlers: str, check: str = "/bin/true") -> None:
+        service = {"name": "web", "checks": [{"args": [check, "-v"], "interval": "1h"}]}
+        file.write_text(json.dumps({"event_handlers": [*(f"user={script}" for script in fine), *handlers], "services": [service]}))
+        a.run("reload")
+        within(words, lambda: [words in p["text"] for p in listed(a, "setting-ineffective")] == [True])
+
+    reports("./none: there is no such file", "user=./none")
+    reports("none.sh: it is not in PATH", "user=none.sh now")
+    reports("/bin: it is not an executable file", "user=exec /bin")
+    reports("no items_dir", "item:app=true")
+    reports(f"service web cannot run {plain}", check=str(plain))
+    plain.chmod(0o700)
+    ends(a, "setting-ineffective")
+    b = agent(stage, 2, "--protocol-personality", "memberlist", "--event-handler", "query=true", "--event-handler", "member-join=true")
+    within("memberlist has no queries", lambda: any("for query never runs" in p["text"] for p in listed(b, "setting-ineffective")))
+
+
+def an_address_outside_the_allowed_networks_is_reported_until_a_peer_accepts_it(stage: Stage) -> None:
+    a = agent(stage, 1, "--allowed-network", f"{NET}.2/32", "--allowed-network", "127.0.0.1/32")
+    assert shows(a, "setting-ineffective")["about"] == "allowed_networks"
+    b = agent(stage, 2, "--allowed-network", "127.0.0.0/8")
+    assert not listed(b, "setting-ineffective")
+    b.run("join", a.ip)
+    ends(a, "setting-ineffective")
+
+
 def events_arrive_in_order_after_a_cut_and_the_death_of_their_sender(stage: Stage) -> None:
     got = stage.work / "got"
     a, b = agent(stage, 1), join(stage, 2)
@@ -603,6 +638,8 @@ TESTS = [
     an_eviction_names_the_member_that_ordered_it,
     a_refused_network_blames_the_member_with_the_setting,
     handlers_and_settings_that_cannot_work_are_reported,
+    only_scripts_that_cannot_run_are_reported,
+    an_address_outside_the_allowed_networks_is_reported_until_a_peer_accepts_it,
     refused_sends_are_not_blamed_on_the_network,
     other_protocols_are_no_wrong_key_or_label,
     blocked_tcp_to_one_member_is_reported,

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Reports settings that are valid, but cannot work on this host or in this cluster: the problem setting-ineffective. Each rule needs a
+ * proof, since a false report makes `hearsay status` fail.
+ */
+#ifndef HEARSAY_AGENT_SETTINGS_H
+#define HEARSAY_AGENT_SETTINGS_H
+
+#include "agent/agent.h"
+
+/* Checks handlers and scripts at the start, after each reload, and for as long as one of them is reported. */
+void settings_open(struct agent *agent);
+/* Checks the settings that depend on the members. */
+void settings_check(const struct agent *agent);
+
+#endif
