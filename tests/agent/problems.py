@@ -473,7 +473,7 @@ def a_lost_site_is_one_statement_in_short_lines(stage: Stage) -> None:
     all_name(a, "partition", "n4", "n5")
     for command in ("status",), ("doctor", "--timeout", "1s"), ("why", "n4"):
         text = a.call(*command).stdout
-        assert text.count("All 2 members of site east") == 1 and "force-leave" not in text, text
+        assert text.count("Both members of site east") == 1 and "force-leave" not in text, text
         assert max(map(len, text.splitlines())) <= 100, text
 
 

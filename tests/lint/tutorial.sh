@@ -12,19 +12,19 @@ export HEARSAY_RPC_ADDR="$net.1"
 # shellcheck disable=SC2317 # the page calls it; a failure shows the logs in this folder
 mktemp() { echo "$work"; }
 
-# Each block goes into the file block.N, and its output into expected.N. The lines of a timeline differ from run to run.
+# Each block goes into the file block.N, and its output into expected.N. Only the widths of columns may differ.
 # A sleep is left out: at the end of a block the test waits anyway, and elsewhere it would hide a race.
 count=$(sed "s/127\.0\.0\./$net./g" "$page" | awk '
     /^```/ { kind = substr($0, 4); count += kind == "sh"; next }
     kind == "sh" && /^\.\/dev / { kind = "" }
     kind == "sh" && !/^sleep / { print >("block." count) }
-    kind == "text" && /./ && !/^(..:..:|                              )/ { print >("expected." count) }
+    kind == "text" && /./ { print >("expected." count) }
     sub(/^<!-- needs: /, "") && sub(/ -->$/, "") { print >("needs." (count + 1)) }
     END { print count + 0 }')
 [ "$count" -ge 3 ] && ls expected.* >/dev/null || fail "the page has $count blocks, or no output"
 
 squeeze() {
-    sed -E 's/ +/ /g; s/ $//; s/began [0-9]+ s ago/began N s ago/' "$1"
+    sed -E 's/ +/ /g; s/ $//' "$1"
 }
 
 # Sets $agents to the RPC addresses of the running agents. Fails while one is being started.

@@ -114,7 +114,7 @@ static void silences_need_a_proof_and_a_common_time(void **state)
     saw("n2", "timed-out", "n5", 5000);
     says(NULL, "answer on no path");
     is("n4", HEARSAY_FAILED, 6000);
-    says(NULL, "All 2 members of site ams (n4 and n5) fell silent together");
+    says(NULL, "Both members of site ams (n4 and n5) fell silent together");
     assert_int_equal(incidents_explain(&found, "member-failed", "n1", "..."), 0);
 }
 
@@ -145,6 +145,35 @@ static void bad_paths_blame_their_common_end(void **state)
     assert_string_equal(judge("n1"), "n1 is well.");
     reports("n1", "large-packets-lost", "n2");
     says("n1", "look at the network");
+}
+
+static void a_fault_of_all_hosts_is_not_blamed_on_the_one_that_probes(void **state)
+{
+    (void)state;
+    for (size_t i = 1; i < 5; i++) {
+        reports("n1", "udp-blocked", names[i]);
+    }
+    says("n1", "Only the paths of n1 were tested");
+    reports("n1", "udp-blocked", "");
+    reports("n2", "udp-blocked", "");
+    says(NULL, "n1 answers over TCP");
+    reports("n3", "udp-blocked", "");
+    says(NULL, "n1, n2, n3, n4 and n5 answer over TCP");
+}
+
+static void a_node_that_refuses_all_and_cannot_join_has_the_wrong_key(void **state)
+{
+    (void)state;
+    reports("n1", "wrong-label", "10.9.9.9");
+    reports("n1", "wrong-key", "10.0.0.2");
+    reports("n1", "wrong-key", "10.0.0.3");
+    assert_string_equal(judge(NULL), "");
+    reports("n1", "not-joined", "");
+    is("n2", HEARSAY_FAILED, 5000);
+    assert_string_equal(judge(NULL), "n1 runs with another key.");
+    assert_int_equal(incidents_explain(&found, "not-joined", "n1", ""), 0);
+    assert_int_equal(incidents_explain(&found, "wrong-key", "n1", "10.0.0.3"), 0);
+    assert_int_equal(incidents_explain(&found, "member-failed", "n1", "n2"), 0);
 }
 
 static void equal_causes_form_one_incident_and_a_member_can_have_two(void **state)
@@ -214,6 +243,8 @@ int main(void)
         TEST(silences_need_a_proof_and_a_common_time),
         TEST(an_earlier_trouble_explains_no_later_one),
         TEST(bad_paths_blame_their_common_end),
+        TEST(a_fault_of_all_hosts_is_not_blamed_on_the_one_that_probes),
+        TEST(a_node_that_refuses_all_and_cannot_join_has_the_wrong_key),
         TEST(equal_causes_form_one_incident_and_a_member_can_have_two),
         TEST(records_of_older_agents_are_evidence),
         TEST(a_goodbye_from_before_a_restart_is_no_accusation),

@@ -16,6 +16,7 @@ enum fact_kind evidence_kind(const char *id)
         [FACT_CONFLICT] = " name-conflict ",
         [FACT_WRONG_KEY] = " wrong-key ",
         [FACT_WRONG_LABEL] = " wrong-label ",
+        [FACT_UNJOINED] = " not-joined ",
         [FACT_OUTSIDE] = " network-refused ",
         [FACT_TURNED_AWAY] = " key label plaintext ",
         [FACT_SEND_REFUSED] = " send-refused ",

@@ -26,6 +26,7 @@ struct bad_paths {
     size_t count;
     struct end *ends; /* by party */
     uint32_t most;    /* paths of one end */
+    uint32_t selves;  /* members that have the trouble with nearly all others */
 };
 
 static int by_ends(const void *left, const void *right)
@@ -78,6 +79,7 @@ static void count_ends(struct bad_paths *paths)
             continue;
         }
         paths->at[kept++] = path;
+        paths->selves += path.fact->observer == path.fact->subject;
         for (size_t side = path.ends[0] == path.ends[1]; side < 2; side++) {
             uint32_t count = ++paths->ends[path.ends[side]].paths;
             paths->most = count > paths->most ? count : paths->most;
@@ -91,20 +93,38 @@ static bool is_common(const struct bad_paths *paths, uint32_t party)
     return paths->ends[party].paths >= 2 && 3 * paths->ends[party].paths > 2 * paths->most;
 }
 
-static void prove(const struct evidence *e, struct incident *incident, const struct bad_paths *paths, const struct fact *example)
+static uint32_t count_listed(const struct evidence *e)
 {
-    uint32_t first = incident_first(e, incident), listed = 0;
-    const struct end *end = &paths->ends[first];
+    uint32_t listed = 0;
     for (uint32_t p = 0; p < e->party_count; p++) {
         listed += party_is_listed(&e->parties[p]);
     }
+    return listed;
+}
+
+static bool is_only_witness(const struct evidence *e, uint32_t party)
+{
+    for (uint32_t i = 0; i < e->fact_count; i++) {
+        if (e->facts[i].observer != party) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void prove(const struct evidence *e, struct incident *incident, const struct bad_paths *paths, const struct fact *example)
+{
+    uint32_t first = incident_first(e, incident), listed = count_listed(e);
+    const struct end *end = &paths->ends[first];
     if (end->sent > 0) {
         incident_prove(incident, "%llu of %llu pings to or from %s got no answer.", (unsigned long long)end->lost,
                        (unsigned long long)end->sent, e->parties[first].shown);
     } else if (example->text != NULL) {
         incident_prove(incident, "%s reports: %s", e->parties[example->observer].shown, example->text);
     }
-    if (incident->member_count == 1 && paths->count > 1) {
+    if (incident->member_count == 1 && is_only_witness(e, first)) {
+        incident_prove(incident, "Only the paths of %s were tested, so other members may have the same fault.", e->parties[first].shown);
+    } else if (incident->member_count == 1 && paths->count > 1) {
         incident_prove(incident, "The bad paths have %s in common.", e->parties[first].shown);
     } else if (incident->member_count == 2 && paths->count == 1) {
         incident_prove(incident, "Only this path is known to be bad.");
@@ -123,13 +143,14 @@ void find_bad_paths(struct incidents *all, enum cause cause, uint64_t kinds)
                               .ends = must(calloc(e->party_count, sizeof *paths.ends))};
     collect(all, kinds, &paths);
     count_ends(&paths);
+    bool is_everywhere = paths.selves > 2 && 2 * paths.selves > count_listed(e); /* although all of doctor's paths share its host */
     struct incident *incident = paths.count > 0 ? incidents_open(all, cause) : NULL;
     for (const struct bad_path *path = paths.at; path < paths.at + paths.count; path++) {
         bool is_chance = path->fact->kind == FACT_PINGS && paths.most > 1; /* a path beside the common end, which no node reports */
         for (size_t side = 0; side < 2; side++) {
             uint32_t end = path->ends[side], other = path->ends[1 - side];
             uint32_t own = paths.ends[end].paths; /* a member whose one path is bad may take that for its own fault */
-            if (is_common(&paths, end) || (!is_chance && (end == other ? own != 2 : own >= paths.ends[other].paths))) {
+            if (is_everywhere || is_common(&paths, end) || (!is_chance && (end == other ? own != 2 : own >= paths.ends[other].paths))) {
                 incident_add(incident, end, ROLE_MEMBER, path->fact->first_ms);
             }
         }

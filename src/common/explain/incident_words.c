@@ -64,7 +64,9 @@ void incident_sentence(const struct evidence *e, const struct incident *incident
     const char *site = incident_site(e, incident);
     size_t before = strcspn(sentence, "@");
     text_put(out, sentence, before);
-    if (site != NULL) {
+    if (site != NULL && incident->member_count == 2) {
+        text_printf(out, "%s members of site %s (", before == 0 ? "Both" : "both", site);
+    } else if (site != NULL) {
         text_printf(out, "%s %u members of site %s (", before == 0 ? "All" : "all", incident->member_count, site);
     }
     put_names(e, incident, out);
@@ -131,10 +133,10 @@ static void put_incidents(const struct incidents *all, bool is_over, struct text
         struct text sentence = {0}, remedy = {0};
         incident_sentence(all->evidence, i, &sentence);
         incident_remedy(all->evidence, i, &remedy);
-        conclusion_add(out, "%s %s %s ago.", sentence.data, is_over ? "That was" : "This began",
-                       SPAN_WORDS(all->evidence->now_ms - i->since_ms));
+        conclusion_add(out, "%s", sentence.data);
         conclusion_add(out, "%s", i->proof.data);
         conclusion_add(out, "%s", remedy.data);
+        conclusion_add(out, "%s %s ago.", is_over ? "That was" : "This began", SPAN_WORDS(all->evidence->now_ms - i->since_ms));
         text_deinit(&sentence);
         text_deinit(&remedy);
     }

@@ -93,8 +93,10 @@ static void blame_settings(struct incidents *all, enum cause cause, uint64_t kin
 {
     const struct evidence *e = all->evidence;
     struct tally refusals = tally_of(e, host, kinds, ANY_TIME);
-    if (refusals.newest != NULL && (party_is_absent(e, member) || e->parties[member].status == HEARSAY_LEFT) &&
-        is_unexplained(all, member)) {
+    if (refusals.newest != NULL && incidents_cover(all, refusals.newest->kind, refusals.newest->observer, NOBODY)) {
+        incident_add(incidents_share(all, cause), member, ROLE_AFFECTED, refusals.first_ms); /* the refuser is the one that differs */
+    } else if (refusals.newest != NULL && (party_is_absent(e, member) || e->parties[member].status == HEARSAY_LEFT) &&
+               is_unexplained(all, member)) {
         quote(e, blame(all, cause, member, refusals.first_ms), refusals.newest);
         incident_add(incidents_share(all, cause), host, ROLE_AFFECTED, refusals.first_ms);
     }
@@ -113,10 +115,24 @@ static void blame_refusers(struct incidents *all, uint32_t host, uint32_t member
     }
 }
 
+/* An asker that cannot join, and refuses several hosts, is the one that differs. */
+static void blame_own_settings(struct incidents *all, enum cause cause, enum fact_kind kind)
+{
+    const struct evidence *e = all->evidence;
+    struct tally unjoined = tally_of(e, e->asker, FACTS(UNJOINED), ANY_TIME);
+    for (uint32_t i = 0, hosts = 0; i < e->fact_count && unjoined.facts > 0; i++) {
+        if (e->facts[i].kind == kind && e->facts[i].observer == e->asker && ++hosts == 2) {
+            quote(e, blame(all, cause, e->asker, unjoined.first_ms), &e->facts[i]);
+        }
+    }
+}
+
 /* A refused stranger is no incident. */
 static void find_refusals(struct incidents *all)
 {
     const struct evidence *e = all->evidence;
+    blame_own_settings(all, CAUSE_WRONG_LABEL, FACT_WRONG_LABEL);
+    blame_own_settings(all, CAUSE_WRONG_KEY, FACT_WRONG_KEY);
     for (uint32_t host = 0, count = 0; host < e->party_count && count < REFUSED_HOSTS_MAX; host++) {
         bool is_refused = tally_of(e, host, FACTS(WRONG_KEY) | FACTS(WRONG_LABEL) | FACTS(OUTSIDE), ANY_TIME).facts > 0;
         uint32_t member = is_refused ? tenant_of(e, host) : NOBODY;
