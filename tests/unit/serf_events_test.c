@@ -64,6 +64,26 @@ static void an_event_is_new_once(void **state)
     events_deinit(&events, &p->memory);
 }
 
+static void a_reported_gap_repeats_no_event_of_a_run_without_a_journal(void **state)
+{
+    struct parts *p = *state;
+    struct sketch sketch = {0};
+    struct history h;
+    uint8_t bytes[100];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    history_init(&h, HISTORY_EVENTS, &sketch);
+    event_start_on_clock(&h.start, &p->turn, 7, 1);
+    serf_message_encode(&w, &(struct serf_message){.type = SERF_USER_EVENT, .user_event = {.ltime = 7, .name = bytes_of_string("old")}});
+    struct serf_stamp stamp = {.life = 1, .number = 2, .age_ms = 60000, .sender = bytes_of_string("n2")};
+    struct history_sender *s = history_add(&h, &p->turn, &stamp, writer_bytes(&w), (struct history_origin){0})->sender;
+    history_skip(&h, &p->turn, s, 2, (int64_t)p->turn.host_now, false);
+    assert_int_equal(s->next, 3);
+    assert_int_equal(p->counters.events_lost, 1);
+    assert_int_equal(p->counters.events_in, 0);
+    timers_cancel(p->turn.timers, &h.timer);
+    history_deinit(&h, &p->memory);
+}
+
 static void an_event_older_than_the_ring_is_dropped(void **state)
 {
     struct parts *p = *state;
@@ -222,6 +242,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_clock_that_hears_a_time_goes_beyond_it_and_never_back),
         TEST(an_event_is_new_once),
+        TEST(a_reported_gap_repeats_no_event_of_a_run_without_a_journal),
         TEST(a_late_state_brings_no_event_that_may_have_been_skipped),
         TEST(an_event_older_than_the_ring_is_dropped),
         TEST(a_slot_taken_over_by_a_later_time_forgets_the_earlier),

@@ -479,7 +479,7 @@ void history_skip(struct history *h, struct turn *turn, struct history_sender *s
             return;
         }
         turn->counters->events_lost += is_silent ? 0 : to - s->next;
-        s->is_anchored |= !is_silent;
+        s->is_anchored |= !is_silent && event_start_has_exact_positions(&h->start); /* else the former run may have had later ones */
         h->skipped_at = turn->host_now;
     }
     if (to > s->next) {
