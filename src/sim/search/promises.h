@@ -47,6 +47,7 @@
     X(SERF_REVIVES, LEAVERS, "Serf believes old news about a member that moved or is forgotten") \
     X(OUT_OF_REACH, VERDICTS, "a fault or a restart has touched the pair within 10 s") \
     X(OLD_ADDRESS, VERDICTS, "the verdict is about an address that the member has left") \
+    X(UNKNOWN_SERF, VERDICTS, "a member answers no stranger's accusation, and Serf does not repair a missed join") \
     X(NO_FINAL_PROBE, VERDICTS, "without a final probe, a node believes those who cannot reach the member") \
     X(LOST_FINAL_PROBE, VERDICTS, "loss can swallow the answer to a faulty node's accusation") \
     X(LOSS_WITHOUT_TCP, VERDICTS, "packets are lost, and pings over TCP are off") \
@@ -66,6 +67,7 @@
     X(PLAIN_SWIM, DEADLINES, "without a final probe, a wrong suspicion lasts until gossip refutes it") \
     X(STORE_RUN, DEADLINES, "runs without a store try the mass failure at less cost") \
     X(BEFORE_JOIN, EVENT_ORDER, "the event precedes the first join, or follows it within 2 s plus the clock jumps") \
+    X(BEFORE_SNAPSHOT_START, EVENT_ORDER, "a node without a journal skips events from before its start that it has probably had") \
     X(HAD_UNNUMBERED, EVENT_ORDER, "the node skips the number of an event that it had without one") \
     X(SERF_EVENT, EVENT_NUMBERS, "members of Serf neither send nor read numbers") \
     X(NO_NUMBER_HOLDER, EVENT_NUMBERS, "only members of Serf can still tell the event") \
