@@ -5,9 +5,8 @@
 AGENT="$1 agent"
 # shellcheck source=tests/agent/lib.sh
 . "$(dirname "$0")/lib.sh"
-for tool in openssl faketime; do
-    command -v $tool >/dev/null || skip "$tool is not installed"
-done
+command -v openssl >/dev/null || skip 'openssl is not installed'
+ls /usr/lib/*/faketime/libfaketime.so.1 >/dev/null 2>&1 || skip 'libfaketime is not installed'
 
 certify() {
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout "$work/$1.key" -out "$work/$1.crt" -days 2 -subj "/CN=$1" -addext "subjectAltName=IP:$net.1" 2>/dev/null
