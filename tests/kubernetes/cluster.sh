@@ -4,8 +4,8 @@
 # Runs a command on a real Kubernetes of one node, where kubectl and helm work: cluster.sh COMMAND... It needs root and cgroup2.
 #
 # The node has its own namespaces and no way out of its network. Its state is in memory. When the command ends, the kernel ends all
-# processes, and mounts and network go with them. There is no registry (see image.sh) and no kube-proxy, so only headless
-# Services carry traffic. Nothing enforces NetworkPolicies or resource limits.
+# processes, and mounts and network go with them. There is no registry (see image.sh). Only headless Services carry
+# traffic, unless the command starts kube-proxy. Nothing enforces NetworkPolicies or resource limits.
 set -eu
 node=10.42.0.1
 state=/run/cluster

@@ -3,7 +3,7 @@
 #
 # Follows doc/kubernetes.md under a real kubelet: run.sh BUILD [--old BUILD] [PART...]. The chart is installed first, and all
 # parts run by default. --old names the build of an earlier release, as an absolute path; `upgrade` starts from its program.
-# Parts: roll scale rotate cold settings crash sidecar cut second alertmanager jobs upgrade tls site spread, and those of history.sh: history releases
+# Parts: roll scale rotate cold settings crash sidecar cut second alertmanager jobs upgrade tls site sticky spread, and those of history.sh: history releases
 set -eu
 if [ "$1" != --on-node ]; then
     build=$(realpath "$1")
@@ -292,6 +292,46 @@ part_upgrade() {
     no_alarms 'problem wrong-label'
 }
 
+consul_api() { # METHOD PATH [BODY]: through the Service, over a new connection
+    curl -sSf --max-time 10 --oauth2-bearer "$token" -X "$1" ${3:+--data "$3"} "http://$service:8500/v1/$2"
+}
+
+reaches_agents() { # COUNT
+    for _ in $(seq 30); do
+        consul_api GET status/leader && echo
+    done >$work/out 2>&1
+    [ "$(grep '^"' $work/out | sort -u | wc -l)" -eq "$1" ]
+}
+
+proxy_knows_all_pods() {
+    try nft list table ip kube-proxy && [ "$(grep -c 'dnat to .*:8500' $work/out)" -eq 3 ]
+}
+
+# The node is the client. The flags keep kube-proxy from changing the machine's settings.
+part_sticky() {
+    kube-proxy --kubeconfig "$KUBECONFIG" --proxy-mode nftables --oom-score-adj 0 --conntrack-max-per-core 0 \
+        --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0 >/run/cluster/logs/kube-proxy.log 2>&1 &
+    proxy=$!
+    ip route replace 10.96.0.0/24 dev pods
+    volumes ReadWriteOnce 3
+    must helm install sticky $chart --set existingSecret=hearsay,consul.enabled=true
+    must kubectl rollout status --timeout 3m statefulset/sticky-hearsay
+    token=$(secret token) service=$(kubectl get service sticky-hearsay-client -o 'jsonpath={.spec.clusterIP}')
+    within 'the Service leads to all pods' proxy_knows_all_pods
+    reaches_agents 1 || fail 'the client does not stay with its agent'
+    must consul_api PUT agent/service/register '{"Name": "shop", "Check": {"TTL": "1h"}}'
+    must consul_api PUT agent/check/pass/service:shop
+    says shop consul_api GET 'health/service/shop?passing' || fail 'the report is lost'
+    must consul_api PUT agent/service/deregister/shop
+    says '^\[\]$' consul_api GET health/service/shop || fail 'the service stays'
+    must kubectl patch service sticky-hearsay-client --patch '{"spec": {"sessionAffinity": "None"}}'
+    within 'without affinity the client reaches all agents' reaches_agents 3
+    must helm uninstall sticky
+    within 'the pods end' has_pods sticky-hearsay 0
+    kill $proxy
+    no_alarms 'problem alone'
+}
+
 # A node that is only an object: it gets pods, and runs none. Another pod has taken so many of its four CPUs.
 paper_node() { # NAME CPUS
     cat >$work/node.yaml <<END
@@ -329,7 +369,7 @@ part_spread() {
     must kubectl config set-context --current --namespace gossip
 }
 
-[ $# -gt 0 ] || set -- roll settings crash sidecar cut second scale rotate cold alertmanager jobs upgrade tls site spread history releases
+[ $# -gt 0 ] || set -- roll settings crash sidecar cut second scale rotate cold alertmanager jobs upgrade tls site sticky spread history releases
 for part; do
     command -v "part_$part" >/dev/null || { echo "kubernetes: there is no part '$part'" && exit 2; }
 done
