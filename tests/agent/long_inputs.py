@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # Each list and map of requests and files is refused before the work. long_inputs.py PROGRAM [TEST…]
-# Each is tried at the largest size, and just below the limit of all JSON values. The measure is CPU time, as a multiple of what it takes
+# Each is tried at the largest size, and just below the limits of JSON values. The measure is CPU time, as a multiple of what it takes
 # to refuse one long string, so that it holds on slow machines and with sanitizers.
 import json
 import resource
@@ -16,14 +16,14 @@ from typing import Callable, Iterator
 from clients import CONSUL, HANDSHAKE, IP, RPC, agent, ask, encode, pack, read_until, rpc, send
 from stage import PATIENCE_S, Stage, play
 
-LARGEST, SMALL_FILE, VALUES_MAX = (1 << 20) - 200, (1 << 16) - 200, 16384
+LARGEST, SMALL_FILE, VALUES_MAX, LONG_ITEMS_MAX = (1 << 20) - 200, (1 << 16) - 200, 16384, 1024
 TIMES_A_STRING = 10
 HTTP = '"http":"http://127.0.0.1:1/",'
 
 # Where the items go (@), and one item with its number (#).
 OF_A_CHECK = [(HTTP + '"header":{@}', '"#":""'), (HTTP + '"header":{"a":[@]}', '""'), (HTTP + '"header":{"' + "a" * 500000 + '":[@]}', '""'),
               ('"args":[@]', '""'), ("@", '"#":1')]
-OF_A_SERVICE = [('"meta":{@}', '"#":""'), ('"meta":[@]', "{}"), ('"tags":[@]', '"a"'), ('"tags":[@]', "[[[0]]]"), ('"checks":[@]', "{}"),
+OF_A_SERVICE = [('"meta":{@}', '"#":""'), ('"meta":[@]', "{}"), ('"tags":[@]', '"#"'), ('"tags":[@]', "[[[0]]]"), ('"checks":[@]', "{}"),
                 ('"weights":{@}', '"#":2'), ('"connect":{@}', '"#":1'), ("@", '"#":0'),
                 *(('"check":{' + place + "}", item) for place, item in OF_A_CHECK)]
 SERVICES = [('{"name":"web",' + place + "}", item) for place, item in OF_A_SERVICE]
@@ -55,7 +55,8 @@ def texts(way: str) -> Iterator[str]:
         for count in {most, min(most, VALUES_MAX - 20)}:
             yield place.replace("@", items(item, count))
         if "#" in item and most > VALUES_MAX:  # both at once
-            yield place.replace("@", items(item.replace("#", "k" * (room // VALUES_MAX - len(item) - 5) + "#"), VALUES_MAX - 20))
+            for count in VALUES_MAX - 20, LONG_ITEMS_MAX - 20:
+                yield place.replace("@", items(item.replace("#", "k" * (room // count - len(item) - 6) + "#"), count))
 
 
 class Meter:
@@ -103,6 +104,7 @@ def requests_are_refused_early(stage: Stage) -> None:
     for command in "kv-put", "service-register":
         meter.check(f"fields of {command}", lambda: refuse_rpc(pack(Command=command, Seq=2) + long_map))
     assert b"values in 'Meta'" in ask(CONSUL, "PUT", "/v1/agent/service/register", json.dumps({"Meta": dict.fromkeys(range(60000), "")}))[1]
+    assert b"1024 values in 'Tags'" in ask(CONSUL, "PUT", "/v1/agent/service/register", json.dumps({"Tags": ["t" * 60] * 16000}))[1]
 
 
 def files_are_refused_early(stage: Stage) -> None:
@@ -125,6 +127,8 @@ def large_definitions_still_load(stage: Stage) -> None:
     file.write_text(json.dumps({"store": True, "services": [{"name": f"s{i}", "tags": list("abcdefgh")} for i in range(4096)]}))
     subprocess.run([sys.argv[1], "migrate-check", str(file)], check=True)
     agent(stage).start().register(widest)
+    escaped = {"http": check["http"], "header": {f"{i:03x}": "\x01" * 9 for i in range(LONG_ITEMS_MAX + 100)}}
+    assert ask(CONSUL, "PUT", "/v1/agent/service/register", json.dumps({"name": "escaped", "checks": [escaped] * 4}, indent=30))[0] == 200
 
 
 play([requests_are_refused_early, files_are_refused_early, large_definitions_still_load])

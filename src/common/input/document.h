@@ -19,6 +19,11 @@ struct document {
 /* Parsing a megabyte of tiny values would take longer than gossip can wait, so they are counted first. A request may have so many
  * values. So may each item of a file's lists, such as a service, and each of these lists may have so many items. */
 #define DOCUMENT_VALUES_MAX 16384
+/* Many values and much text together take longest. A list or map whose strings have more than so many bytes has at most so many items.
+ * The headers of a check stay below that size even if each byte is escaped. */
+#define DOCUMENT_LONG_BYTES ((size_t)128 << 10)
+#define DOCUMENT_LONG_ITEMS_MAX 1024
+#define DOCUMENT_SERVICES_MAX 4096 /* in its place for a file's list of services; its other lists have neither limit */
 #define DOCUMENT_UNCOUNTED ((size_t)1 << 30) /* a flag for files that the agent wrote */
 
 /* As json_loadb, within the limit. problem may be NULL. */
