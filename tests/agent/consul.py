@@ -376,6 +376,39 @@ def what_consul_validates_loads(stage: Stage) -> None:
         assert {name: check["ServiceID"] for name, check in checks.items()} == {"service:a": "a", "apart": "c"}
 
 
+def unusual_checks_end_as_in_consul(stage: Stage) -> None:
+    class Guarded(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            self.wfile.write(b"HTTP/1.0 %d X\r\n\r\n" % (200 if self.headers["Authorization"] == "Basic dTpwQHNz" else 401))  # u:p@ss
+
+    def passing(ip: str) -> set[str]:
+        return {check["ServiceID"] for check in json.loads(ask(ip, "GET", "/v1/agent/checks")[1] or "{}").values() if check["Status"] == "passing"}
+
+    server = stage.enter_context(HTTPServer((f"{NET}.1", 5672), Guarded))
+    server.socket.listen(64)
+    threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+    stage.callback(server.shutdown)
+    tcp = {"tcp": f"{NET}.1:5672", "interval": "1s"}
+    checks = {
+        "password": {"http": f"http://u:p@ss@{NET}.1:5672/", "interval": "1s"},
+        "port-name": {**tcp, "tcp": f"{NET}.1:amqp"},
+        "signs": {**tcp, "interval": "+1s", "timeout": "-1s", "deregister_critical_service_after": "-1s"},
+        "thresholds": {**tcp, "success_before_passing": -1, "failures_before_critical": 5000},
+        "status": {**tcp, "status": "unknown"},
+        "century": {"ttl": "876000h", "status": "passing"},
+    }
+    file = stage.work / "unusual.json"
+    file.write_text(json.dumps({"services": [{"name": name, "check": check} for name, check in checks.items()]}))
+    run(stage, PEERS / "bin/consul", "agent", "-dev", f"-bind={NET}.9", f"-client={NET}.9", "-hcl=disable_update_check=true", f"-config-file={file}")
+    by_file, by_command = start(stage, "a", 1, "--config-file", str(file)), start(stage, "b", 2)
+    by_command.run("service register", "--file", str(file))
+    for ip in by_file.ip, by_command.ip, f"{NET}.9":
+        within(f"all pass at {ip}", lambda: passing(ip) == set(checks))
+        for check in checks["status"], {**tcp, "interval": "-1s"}:
+            assert ask(ip, "PUT", "/v1/agent/service/register", json.dumps({"name": "web", "check": check}))[0] == 400, (ip, check)
+    assert "no effect here: 'status'" in by_file.log.read_text()
+
+
 def clients_follow_a_service_on_another_agent(stage: Stage) -> None:
     class Page(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
@@ -431,5 +464,5 @@ if not (CLIENTS / "node_modules/consul").exists():
     raise SystemExit(77)
 play([answers_equal_consuls, what_cannot_work_is_refused_with_the_reason, tokens_apply_and_an_agent_that_does_not_know_says_so,
       consuls_files_load_as_they_are, clients_follow_a_service_on_another_agent, checks_of_the_network_agree_with_consuls,
-      maintenance_and_checks_reach_others_and_survive_a_crash, the_stored_sample_opens, what_consul_validates_loads,
+      maintenance_and_checks_reach_others_and_survive_a_crash, the_stored_sample_opens, what_consul_validates_loads, unusual_checks_end_as_in_consul,
       *([a_sealed_vault_is_critical, a_nomad_job_with_a_service_deploys] if os.environ.get("HEARSAY_LONG") else [])])

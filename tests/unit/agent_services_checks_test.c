@@ -337,6 +337,8 @@ static void definitions_are_read_or_refused_with_a_reason(void **state)
     expect("{\"name\":\"web\",\"check\":{\"ttl\":\"1s\",\"colour\":1}}", "unknown key 'colour' of a check");
     expect("{\"name\":\"web\",\"check\":{\"http\":\"https://a\",\"method\":\"GET /\"}}", "'method' must be a word");
     expect("{\"name\":\"web\",\"check\":{\"args\":[1]}}", "'args' must be an array of strings");
+    expect("{\"name\":\"web\",\"checks\":[{\"http\":\"http://a:/\"},{\"tcp\":\"[::1]:ssh\"},{\"grpc\":\"a:https/b\"}]}", NULL);
+    expect("{\"name\":\"web\",\"check\":{\"tcp\":\"a:nothing\"}}", "'tcp' must be HOST:PORT");
     expect("[1]", "must be a JSON object");
     expect("{}", "needs a 'name'");
     expect("{\"name\":7}", "'name' must be a string");

@@ -211,9 +211,11 @@ static bool read_check(struct check_definition *check, json_t *object, struct co
         return definition_complain(c, "ttl", "a check with a ttl has no interval");
     }
     bool is_read = read_text(object, "name", &check->name, c) && read_span(object, "interval", &check->interval_ms, c) &&
-                   read_span(object, "timeout", &check->timeout_ms, c) && read_count(object, "success_threshold", 1, 1000, &successes, c) &&
-                   read_count(object, "failure_threshold", 1, 1000, &failures, c) &&
-                   read_count(object, "warning_threshold", 1, 1000, &warnings, c) && read_state(object, "initial", &check->initial, c);
+                   read_span(object, "timeout", &check->timeout_ms, c) &&
+                   read_count(object, "success_threshold", 1, DEFINITION_THRESHOLD_MAX, &successes, c) &&
+                   read_count(object, "failure_threshold", 1, DEFINITION_THRESHOLD_MAX, &failures, c) &&
+                   read_count(object, "warning_threshold", 1, DEFINITION_THRESHOLD_MAX, &warnings, c) &&
+                   read_state(object, "initial", &check->initial, c);
     check->has_name = check->name != NULL;
     check->successes = (uint32_t)successes;
     check->failures = (uint32_t)failures;

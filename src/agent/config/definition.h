@@ -13,9 +13,10 @@
 
 #include <hearsay/services.h>
 
-#define DEFINITION_SERVICES_MAX 4096 /* of one agent */
+#define DEFINITION_SERVICES_MAX DOCUMENT_SERVICES_MAX /* of one agent */
 #define DEFINITION_TOO_MANY "there are more than 4096 services"
 #define DEFINITION_CHECKS_MAX 16
+#define DEFINITION_THRESHOLD_MAX 1000000000
 #define DEFINITION_ID_SIZE (HEARSAY_SERVICE_ID_MAX + 300) /* of a check */
 
 enum check_kind { CHECK_SCRIPT, CHECK_TCP, CHECK_HTTP, CHECK_TTL, CHECK_GRPC };

@@ -74,6 +74,9 @@ static const struct key check_keys[] = {
     {.name = NULL},
 };
 
+/* Consul's files may have any word there, such as "unknown". */
+static const struct key other_status = {"status", IGNORED, NULL};
+
 bool definition_complain(struct complaint *c, const char *key, const char *format, ...)
 {
     va_list list;
@@ -112,7 +115,7 @@ bool definition_span(const json_t *value, int64_t *ms)
     double ns = json_number_value(value);
     *ms = ns > 0 && ns < 9e18 ? (int64_t)(ns / 1e6) : 0;
     if (json_is_string(value)) {
-        return is_text(value, "0") || span_read(json_string_value(value), SPAN_UNIT_NEEDED, ms);
+        return span_read_signed(json_string_value(value), ms);
     }
     return json_is_number(value) && (ns == 0 || *ms > 0);
 }
@@ -131,6 +134,16 @@ static bool is_unset(const json_t *value, const struct key *key)
     return is_so || json_is_null(value) || json_is_false(value) || (json_is_number(value) && json_number_value(value) == 0) ||
            (json_is_array(value) && json_array_size(value) == 0) || is_text(value, "") || is_text(value, "0s") ||
            (key->use == REFUSED && (is_text(value, "default") || is_text(value, "typical")));
+}
+
+/* Consul takes a negative threshold, timeout or time until deregistration as not given. It starts with no negative interval or ttl. */
+static bool is_no_amount(const json_t *value, const struct key *key)
+{
+    int64_t ms;
+    if (key->use != SPAN) {
+        return is_spelling(key->name, "success_before_passing,failures_before_critical") && json_number_value(value) < 0;
+    }
+    return definition_span(value, &ms) && (ms == 0 || (ms < 0 && !is_spelling(key->name, "interval,ttl")));
 }
 
 static bool refuse_unknown(const char *given, const struct key *keys, struct complaint *c)
@@ -162,11 +175,14 @@ static bool take(json_t *ours, const char *given, json_t *value, const struct ke
     if (key->name == NULL) {
         return refuse_unknown(given, keys, c);
     }
+    enum hearsay_service_state state;
+    if (strcmp(key->name, "status") == 0 && json_is_string(value) && !definition_state(json_string_value(value), &state)) {
+        key = &other_status;
+    }
     const char *name = key->use == ALIAS ? key->text : strchr(key->name, ',') != NULL ? given : key->name;
     bool is_as_ours = key->use == OURS && (strcmp(given, name) == 0 || strcmp(name, "meta") == 0);
     bool is_empty = json_is_null(value) || is_text(value, "") || (json_is_array(value) && json_array_size(value) == 0);
-    int64_t ms;
-    if (is_empty || (!is_as_ours && is_unset(value, key)) || (key->use == SPAN && definition_span(value, &ms) && ms == 0)) {
+    if (is_empty || (!is_as_ours && is_unset(value, key)) || is_no_amount(value, key)) {
         return true;
     }
     if (key->use == REFUSED) {

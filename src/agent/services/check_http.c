@@ -288,7 +288,10 @@ static void set_url(struct check_http *http, const struct check_http_order *orde
         add_header(http, text.data); /* libcurl sends only the first Host */
         text_clear(&text);
     }
-    text_printf(&text, "%.*s%s", (int)t->host_at, order->url, !http->is_grpc ? "" : t->is_tls ? "https://" : "http://");
+    for (size_t at = 0; at < t->host_at; at++) { /* libcurl ends a password at its first @ */
+        text_printf(&text, order->url[at] == '@' && at + 1 < t->host_at ? "%%%02X" : "%c", order->url[at]);
+    }
+    text_puts(&text, !http->is_grpc ? "" : t->is_tls ? "https://" : "http://");
     put_host(&text, name != NULL ? name : t->host, t->port);
     for (const char *at = http->is_grpc ? "/grpc.health.v1.Health/Check" : order->url + t->host_end; *at != '\0'; at++) {
         text_printf(&text, *at == ' ' || (uint8_t)*at > 0x7f ? "%%%02X" : "%c", (uint8_t)*at);

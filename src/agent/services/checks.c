@@ -26,7 +26,7 @@
 #define FEW_HTTPS 32           /* so many checks make a handshake for each run */
 #define KEEP_PER_CHECK_MS 600  /* so fewer than two connections are renewed each second */
 #define KEEP_MOST_MS 600000
-#define ROW_MOST 1000 /* no threshold is higher */
+#define ROW_MOST DEFINITION_THRESHOLD_MAX /* reaches every threshold */
 #define SILENCE "no heartbeat in time"
 
 static void run_some(struct checks *checks, struct check_line *line);

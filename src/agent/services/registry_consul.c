@@ -11,7 +11,7 @@ static void raise_span(json_t *check, const char *key, int64_t least_s)
 {
     const json_t *value = json_object_get(check, key);
     int64_t ms;
-    if ((definition_span(value, &ms) || json_is_number(value)) && ms < least_s * 1000) {
+    if ((definition_span(value, &ms) || json_is_number(value)) && ms >= 0 && ms < least_s * 1000) {
         json_object_set_new(check, key, json_sprintf("%ds", (int)least_s));
     }
 }
@@ -32,6 +32,7 @@ static void apply_defaults(json_t *check)
     json_int_t failures = json_integer_value(json_object_get(check, "failure_threshold"));
     json_int_t warnings = json_integer_value(json_object_get(check, "failures_before_warning"));
     json_object_del(check, "failures_before_warning");
+    json_object_set(check, "initial", json_object_get(check, "status")); /* only a file may have a status that is no state */
     raise_span(check, "interval", 1);
     raise_span(check, DEFINITION_DEREGISTER, 60);
     if (json_object_get(check, "ttl") != NULL) { /* each report counts */

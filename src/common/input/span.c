@@ -8,6 +8,7 @@
 
 #define BLANKS " \t\r\n"
 #define SPAN_MS_MAX 1e12
+#define GO_MS_MAX 9.3e12 /* 2^63 ns */
 
 /* "12", "1.5", ".5"; at least one digit. Answers what follows, or NULL. */
 static const char *read_decimal(const char *text, double *value)
@@ -46,7 +47,7 @@ static double read_unit(const char **text)
     return 0;
 }
 
-bool span_read(const char *text, enum span_bare bare, int64_t *ms)
+static bool read_sum(const char *text, enum span_bare bare, double most_ms, int64_t *ms)
 {
     double sum = 0, value;
     text += strspn(text, BLANKS);
@@ -66,9 +67,24 @@ bool span_read(const char *text, enum span_bare bare, int64_t *ms)
         sum += value * unit;
         text += strspn(text, BLANKS);
     } while (*text != '\0');
-    if (!(sum <= SPAN_MS_MAX)) {
+    if (!(sum <= most_ms)) {
         return false;
     }
     *ms = sum > 0 && sum < 1 ? 1 : (int64_t)(sum + 0.5);
+    return true;
+}
+
+bool span_read(const char *text, enum span_bare bare, int64_t *ms)
+{
+    return read_sum(text, bare, SPAN_MS_MAX, ms);
+}
+
+bool span_read_signed(const char *text, int64_t *ms)
+{
+    bool is_negative = text[0] == '-';
+    if (!read_sum(text + (is_negative || text[0] == '+'), SPAN_UNIT_NEEDED, GO_MS_MAX, ms)) {
+        return false;
+    }
+    *ms = is_negative ? -*ms : *ms;
     return true;
 }

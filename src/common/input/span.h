@@ -13,5 +13,7 @@ enum span_bare { SPAN_UNIT_NEEDED = 0, SPAN_BARE_MS = 1, SPAN_BARE_SECONDS = 100
 
 /* In whole milliseconds; what is shorter than one but not 0 becomes 1. False if text is no duration, negative, or longer than 31 years. */
 bool span_read(const char *text, enum span_bare bare, int64_t *ms);
+/* The same with all that Go takes: a sign, and up to 292 years. */
+bool span_read_signed(const char *text, int64_t *ms);
 
 #endif
