@@ -24,6 +24,7 @@ HTTP = '"http":"http://127.0.0.1:1/",'
 OF_A_CHECK = [(HTTP + '"header":{@}', '"#":""'), (HTTP + '"header":{"a":[@]}', '""'), (HTTP + '"header":{"' + "a" * 500000 + '":[@]}', '""'),
               ('"args":[@]', '""'), ("@", '"#":1')]
 OF_A_SERVICE = [('"meta":{@}', '"#":""'), ('"meta":[@]', "{}"), ('"tags":[@]', '"#"'), ('"tags":[@]', "[[[0]]]"), ('"checks":[@]', "{}"),
+                ('"checks":[@]', '{"header":{"a":[' + '"",' * 16000 + '""]}}'), ('"checks":[@]', '{"header":{"a":"b"}}'),
                 ('"weights":{@}', '"#":2'), ('"connect":{@}', '"#":1'), ("@", '"#":0'),
                 *(('"check":{' + place + "}", item) for place, item in OF_A_CHECK)]
 SERVICES = [('{"name":"web",' + place + "}", item) for place, item in OF_A_SERVICE]
@@ -121,7 +122,7 @@ def files_are_refused_early(stage: Stage) -> None:
 
 
 def large_definitions_still_load(stage: Stage) -> None:
-    check = {"http": f"http://{IP}:1/", "interval": "1h", "header": {f"h{i}": ["v"] for i in range(400)}, "notes": '\\",[{' * 8000}
+    check = {"http": f"http://{IP}:1/", "interval": "1h", "header": {f"h{i}": ["v"] for i in range(1800)}, "notes": '\\",[{' * 4000}
     widest = {"name": "wide", "tags": [f"t{i}" for i in range(64)], "meta": {f"k{i}": "v" for i in range(64)}, "checks": [check] * 16}
     file = stage.work / "many.json"
     file.write_text(json.dumps({"store": True, "services": [{"name": f"s{i}", "tags": list("abcdefgh")} for i in range(4096)]}))

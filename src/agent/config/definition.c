@@ -18,7 +18,7 @@
 #define COMMAND_BYTES_MAX 4096
 #define DEREGISTER DEFINITION_DEREGISTER
 #define CHECK_NAME_MAX 255
-#define REQUEST_BYTES_MAX 16384 /* headers and body of a check */
+#define REQUEST_BYTES_MAX DOCUMENT_CHECK_BYTES_MAX /* headers and body of a check */
 #define WORD "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 
 const char *definition_kind_word(enum check_kind kind)

@@ -23,7 +23,11 @@ struct document {
  * The headers of a check stay below that size even if each byte is escaped. */
 #define DOCUMENT_LONG_BYTES ((size_t)128 << 10)
 #define DOCUMENT_LONG_ITEMS_MAX 1024
-#define DOCUMENT_SERVICES_MAX 4096 /* in its place for a file's list of services; its other lists have neither limit */
+/* The limits of services that the count must know: of a file, of a service, and of the headers and body of a check. */
+#define DOCUMENT_SERVICES_MAX 4096
+#define DOCUMENT_CHECKS_MAX 16
+#define DOCUMENT_CHECK_BYTES_MAX 16384
+
 #define DOCUMENT_UNCOUNTED ((size_t)1 << 30) /* a flag for files that the agent wrote */
 
 /* As json_loadb, within the limit. problem may be NULL. */
