@@ -61,10 +61,12 @@ void paths_forget(struct paths *p, uint32_t slot)
 void paths_sweep(struct paths *p, const struct hearsay_allocator *memory)
 {
     uint32_t kept = 0;
+    p->may_need_tunnel = false;
     for (uint32_t i = 0; i < p->count; i++) {
         const struct path *path = &p->list[i];
         if (path->delay.usual_us > 0 || path->delay.outlier_us > 0 || path->survey.stage != SURVEY_IDLE || path->failures.count > 0 ||
             path->strays.count > 0 || path->relayed > 0 || path->alias.size > 0) {
+            p->may_need_tunnel |= path->survey.needs_tunnel;
             p->list[kept++] = *path;
         }
     }

@@ -42,6 +42,7 @@ struct path {
 struct paths {
     struct path *list; /* ordered by slot */
     uint32_t count, capacity;
+    bool may_need_tunnel; /* false: no entry needs one, which spares each packet a walk through the list */
 };
 
 void paths_deinit(struct paths *p, const struct hearsay_allocator *memory);

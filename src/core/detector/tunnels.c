@@ -118,6 +118,9 @@ static uint32_t member_in_need(const struct detector *d, const struct hearsay_ad
 {
     const struct members *m = d->members;
     bool is_anybody = d->surveys.has_no_udp;
+    if (!is_anybody && !d->paths.may_need_tunnel) {
+        return MEMBERS_NONE;
+    }
     uint32_t found = MEMBERS_NONE, count = is_anybody ? m->used : d->paths.count;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = is_anybody ? i : d->paths.list[i].slot;
