@@ -167,7 +167,7 @@ part_cut() {
     within 'doctor sees the cut' says 'hearsay-2 answers on no path' at hearsay-0 doctor
     said "hearsay-2 is at $(address hearsay-2):7946, hearsay-2.hearsay.gossip.svc.cluster.local" || fail 'no address and DNS name'
     ! said 'Start the agent again' || fail 'a restart does not repair the network'
-    says 'hearsay-2, on this host, is probably cut off' at hearsay-2 doctor --all || fail 'doctor does not see the cut from inside'
+    says 'only hearsay-2, on this host, answers' at hearsay-2 doctor --all || fail 'doctor does not see the cut from inside'
     mend
     within 'the cut heals' says "^$members of .* they agree" at hearsay-2 doctor
     no_alarms 'problem (member-failed|member-unstable|isolated|packet-loss|store-incomplete)'

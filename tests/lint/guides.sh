@@ -57,6 +57,6 @@ start n2 2 "$@" --items-dir items2 --tag role=web
 start n3 3 "$@" --items-dir items3
 awk '/^```$/ { exit } is_json; /^```json$/ { is_json = 1 }' "$root/doc/configuration.md" >agent.json
 
-for page in operations cluster serf events store services items configuration gossip simulator upgrades; do
+for page in operations cluster serf events store services items configuration gossip detection simulator upgrades; do
     follow $page
 done

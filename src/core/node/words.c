@@ -20,7 +20,7 @@ const char *hearsay_err_text(hearsay_err err)
         [HEARSAY_ERR_PRIMARY_KEY] = "the primary key cannot be removed: use another one first",
         [HEARSAY_ERR_NO_CIPHER] = "keys were given but no cipher",
         [HEARSAY_ERR_LEFT] = "this node is leaving or has left",
-        [HEARSAY_ERR_BUSY] = "too many exchanges are under way: try again",
+        [HEARSAY_ERR_BUSY] = "too many requests are under way: try again",
         [HEARSAY_ERR_PERSONALITY] = "this cluster's personality does not support this",
         [HEARSAY_ERR_UNKNOWN_MEMBER] = "no member of that name is known",
         [HEARSAY_ERR_RESERVED] = "this name is reserved: _serf_ for Serf's queries, _service/NODE/ for the services of that node",
