@@ -127,8 +127,9 @@ static void open_round(struct store_gossip *gossip, struct turn *turn, uint32_t 
         [HEARSAY_PUSH] = STORE_MESSAGE_PUSH, [HEARSAY_PULL] = STORE_MESSAGE_PULL, [HEARSAY_PUSH_PULL] = STORE_MESSAGE_PUSH_PULL};
     uint32_t mode = turn->options->store_mode;
     bool must_say = purge_must_say(gossip->replica, gossip->peers->list[peer].digest), has_others = gossip->rounds % ROWS_EVERY_ROUNDS == 0;
+    bool awaits_purge = has_others && gossip->replica->store.tombstones > 0; /* the rows also settle who moves the purge line */
     struct talk t;
-    if ((mode == HEARSAY_PUSH && gossip->hot.count == 0 && !must_say) ||
+    if ((mode == HEARSAY_PUSH && gossip->hot.count == 0 && !must_say && !awaits_purge) ||
         !talk_begin(&t, gossip->exchange, turn, peer, 0, kinds[mode], NULL)) {
         return; /* with nothing to push the beacon rides on pings */
     }
