@@ -70,15 +70,6 @@ static bool read_span(const json_t *object, const char *key, uint64_t *out, stru
     return true;
 }
 
-bool definition_state(const char *word, enum hearsay_service_state *state)
-{
-    *state = HEARSAY_SERVICE_PASSING;
-    while (*state < HEARSAY_SERVICE_CRITICAL && strcmp(word, hearsay_service_state_text(*state)) != 0) {
-        ++*state;
-    }
-    return strcmp(word, hearsay_service_state_text(*state)) == 0;
-}
-
 static bool read_state(const json_t *object, const char *key, enum hearsay_service_state *out, struct complaint *c)
 {
     return json_object_get(object, key) == NULL || definition_state(definition_text(object, key), out) ||

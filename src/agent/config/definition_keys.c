@@ -77,6 +77,15 @@ static const struct key check_keys[] = {
 /* Consul's files may have any word there, such as "unknown". */
 static const struct key other_status = {"status", IGNORED, NULL};
 
+bool definition_state(const char *word, enum hearsay_service_state *state)
+{
+    *state = HEARSAY_SERVICE_PASSING;
+    while (*state < HEARSAY_SERVICE_CRITICAL && strcmp(word, hearsay_service_state_text(*state)) != 0) {
+        ++*state;
+    }
+    return strcmp(word, hearsay_service_state_text(*state)) == 0;
+}
+
 bool definition_complain(struct complaint *c, const char *key, const char *format, ...)
 {
     va_list list;
