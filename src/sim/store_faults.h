@@ -66,10 +66,11 @@ struct store_watch {
     struct watched keys[KEYS];
     struct ticket tickets[TICKETS];
     uint32_t ticket_next;
-    bool is_patient;    /* nodes wait for others longer than a run lasts */
-    uint64_t skewed_at; /* when a clock was last seen to be wrong */
-    uint64_t wiped_at;  /* when a disk was lost last */
-    uint64_t latest_ms; /* the most that a clock has shown at a delete */
+    bool is_patient;      /* nodes wait for others longer than a run lasts */
+    uint64_t skewed_at;   /* when a clock was last seen to be wrong */
+    uint64_t farthest_ms; /* the latest time that any clock has shown; keys may have expired early by it */
+    uint64_t wiped_at;    /* when a disk was lost last */
+    uint64_t latest_ms;   /* the most that a clock has shown at a delete */
     struct backup {
         struct disk copy; /* of the disk of … */
         struct seat *seat;

@@ -79,7 +79,7 @@
     X(DELETE_FORGOTTEN, WRITES_KEPT, "a short forget_after_ms lets a deleted key return") \
     X(FOLLOWS_LATER_DATE, DATES, "the date follows an earlier write or a peer's clock") \
     X(COPY_NOT_ON_DISK, COPIES, "it is a delete, the store is in memory, or a disk was wiped since") \
-    X(DATED_AHEAD, PURGE, "the key expired only lately, or a wrong clock dated its delete in the future") \
+    X(DATED_AHEAD, PURGE, "the key expired only lately, or a wrong clock dated its delete or expiry in the future") \
     X(CLOCK_LEAP, PURGE, "after a clock has leapt by days, the purge waits for half of forget_after_ms") \
     X(OTHER_EPOCH, ROOTS, "epochs, purge lines or numbers of tombstones differ") \
     X(NO_WITNESS, COMPLETENESS, "the node knows no complete survivor with an exact clock") \
