@@ -113,14 +113,15 @@ static bool has_key(struct reader prints, uint32_t print)
     return false;
 }
 
-static bool has_own_key(const struct walk_view *own, uint32_t print)
+/* Our row whose key may be the one of this print, or NULL. */
+static const struct walk_row *find_own_key(const struct walk_view *own, uint32_t print)
 {
     for (size_t i = 0; i < own->count; i++) {
         if (own->prints[i] >> 16 == print >> 16) {
-            return true;
+            return &own->rows[i];
         }
     }
-    return false;
+    return NULL;
 }
 
 /* Asks nobody for what somebody was asked for just now. */
@@ -167,6 +168,16 @@ static bool has_unsettled(const struct talk *out, uint64_t first, uint64_t last)
     return false;
 }
 
+/* After a long absence, the peer takes a request for an old entry as a sign that we have deleted it, unless the same message offers a newer
+ * version. A message may end anywhere, so the offer stands on both sides of the request. */
+static void want_beside_offer(struct talk *out, uint8_t level, uint32_t index, uint32_t print, const struct walk_row *ours)
+{
+    const struct entry *entry = ours->owner;
+    talk_offer(out, ours->position, entry->hlc);
+    talk_prints(out, STORE_MESSAGE_WANTED_PRINTS, level, index, &print, 1);
+    talk_offer(out, ours->position, entry->hlc);
+}
+
 /* Prints of theirs that we lack, and that we have not asked somebody for just now. */
 static void want_prints(struct talk *out, uint8_t level, const struct store_message_prints *theirs, const struct walk_view *own,
                         struct compare_tally *tally)
@@ -178,8 +189,13 @@ static void want_prints(struct talk *out, uint8_t level, const struct store_mess
         uint32_t print = reader_u32(&prints);
         uint64_t place = walk_first((struct walk_node){level, theirs->index}) | (uint64_t)(print >> 16) << 48 >> level;
         if (!walk_has(own, print) && !has_unsettled(out, place, place | UINT64_MAX >> 16 >> level) && want(out, place)) {
-            wanted[count++] = print;
-            tally->asked += !has_own_key(own, print); /* else their version may be the older one */
+            const struct walk_row *ours = find_own_key(own, print);
+            tally->asked += ours == NULL; /* else their version may be the older one */
+            if (ours != NULL && purge_was_away(out->x->replica, out->x->peers.list[out->peer].digest)) {
+                want_beside_offer(out, level, theirs->index, print, ours);
+            } else {
+                wanted[count++] = print;
+            }
         }
         if (count == 64 || (count > 0 && reader_left(&prints) == 0)) {
             talk_prints(out, STORE_MESSAGE_WANTED_PRINTS, level, theirs->index, wanted, count);
