@@ -231,10 +231,12 @@ static void check_life(struct checkers *checkers, const struct seat *observer, c
     sight->left_life = 0;
 }
 
-static bool has_heard_of(const struct seat *seat, const struct seat *other)
+/* One of the two runs Serf, and the first lists the second not at all, or at a former address. */
+static bool is_stranger_beside_serf(const struct seat *seat, const struct seat *other)
 {
     struct hearsay_member member = {0};
-    return hearsay_find_member(seat->host->node, other->host->name, &member);
+    bool is_listed = hearsay_find_member(seat->host->node, other->host->name, &member) && lives_at(other, &member.address);
+    return !is_listed && (seat->plays_serf || other->plays_serf);
 }
 
 static void check_verdict(struct checkers *checkers, const struct seat *observer, const struct seat *subject,
@@ -245,7 +247,7 @@ static void check_verdict(struct checkers *checkers, const struct seat *observer
     if (!checkers_breaks(checkers, PROMISE_VERDICTS, subject->host->node == NULL || subject->has_left) ||
         checkers_exempt(checkers, EXEMPT_OLD_ADDRESS, !lives_at(subject, &member->address)) ||
         checkers_exempt(checkers, EXEMPT_OUT_OF_REACH, !reach_is_settled(&checkers->reach, observer, subject)) ||
-        checkers_exempt(checkers, EXEMPT_UNKNOWN_SERF, observer->plays_serf && !is_quiet && !has_heard_of(subject, observer)) ||
+        checkers_exempt(checkers, EXEMPT_UNKNOWN_SERF, !is_quiet && is_stranger_beside_serf(subject, observer)) ||
         checkers_exempt(checkers, EXEMPT_NO_FINAL_PROBE, !o->node.final_probe && !is_quiet) ||
         checkers_exempt(checkers, EXEMPT_LOSS_WITHOUT_TCP, is_lossy && !o->node.stream_ping) ||
         checkers_exempt(checkers, EXEMPT_LOST_FINAL_PROBE, is_lossy && !is_quiet)) {
