@@ -10,7 +10,7 @@ why() { # NAME TEXT
     "$HEARSAY" why --rpc-addr "$net.1:7373" --timeout 1s "$1" >"$work/out" 2>&1 && grep -qF -- "$2" "$work/out"
 }
 
-ours h1 1 --set probe_interval_ms=3600000
+ours h1 1 --set probe_interval_ms=3600000 --set push_pull_interval_ms=0
 answers 1
 ours h2 2 --set probe_interval_ms=3600000 --join "$net.1"
 frozen=$pid
@@ -21,11 +21,10 @@ kill -CONT "$frozen"
 
 theirs s3 3 -profile wan -join "$net.1"
 within 's3 sees h2' sees 3 h2 alive
-is_told_to_leave() {
-    "$HEARSAY" why --rpc-addr "$net.1:7373" --local h2 | grep -q 'leave announced'
+# Serf's state shows a leaving member as joined, so a state sync undoes the announcement. Serf begins one in a minute.
+names_a_force_leave() {
+    serf force-leave -rpc-addr="$net.3:7373" h2 && why h2 'A leave or force-leave of h2 was announced'
 }
 kill -STOP "$frozen" # or its denial may reach h1 first, and h1 has nothing to record
-act 'force-leave' serf force-leave -rpc-addr="$net.3:7373" h2
-within 'h1 hears of the force-leave' is_told_to_leave
-within 'the force-leave is named' why h2 'A leave or force-leave of h2 was announced'
+within 'the force-leave is named' names_a_force_leave
 kill -CONT "$frozen"
