@@ -113,11 +113,11 @@ static bool has_key(struct reader prints, uint32_t print)
     return false;
 }
 
-/* Our row whose key may be the one of this print, or NULL. */
+/* Our row that may be another version of this print's key, or NULL. A row that they have too is of another key. */
 static const struct walk_row *find_own_key(const struct walk_view *own, uint32_t print)
 {
     for (size_t i = 0; i < own->count; i++) {
-        if (own->prints[i] >> 16 == print >> 16) {
+        if (!own->is_shared[i] && own->prints[i] >> 16 == print >> 16) {
             return &own->rows[i];
         }
     }
