@@ -176,3 +176,30 @@ int main(int argc, char **argv)
 {
     return story_main(argc, argv);
 }
+
+/* A firewall parts n6 from the old members, so it never hears of n7. The others tell n7 that n6 has failed. */
+STORY(a_member_that_missed_a_join_answers_the_final_probe_of_the_newcomer)
+{
+    start(c, 6);
+    start_apart(c, 1);
+    cut(c, n6, from_to(1, 5));
+    join(c, n7, n1);
+    expect_never_sees_for(c, seconds(60), n7, n6, DEAD);
+}
+
+/* n6 still lists n5 at its former address. */
+STORY(a_member_that_missed_a_move_answers_the_final_probe_from_the_new_address)
+{
+    start(c, 6);
+    freeze(c, n6);
+    cut(c, n6, from_to(1, 5));
+    leave(c, n5);
+    expect_sees_within(c, seconds(5), from_to(1, 4), n5, LEFT);
+    crash(c, n5);
+    restart_at_new_address(c, n5);
+    join(c, n5, n1);
+    mend(c);
+    cut(c, n6, from_to(1, 4));
+    thaw(c, n6);
+    expect_never_sees_for(c, seconds(60), n5, n6, DEAD);
+}

@@ -114,6 +114,7 @@ void ping_table_send_accusation(struct detector *d, struct turn *turn, uint32_t 
     uint8_t bytes[2][MESSAGE_BYTES_MAX];
     const struct member *member = members_at(d->members, slot);
     struct message ping = ping_table_message(d->members, turn, pool_name(member->identity), sequence);
+    ping.ping.life = features_repair(turn->options) ? member->identity->life : 0;
     struct message suspect = {.type = MESSAGE_SUSPECT,
                               .accusation = {.incarnation = member->incarnation, .node = ping.ping.node, .from = ping.ping.source_node}};
     const struct hearsay_bytes parts[2] = {message_bytes(&ping, bytes[0]), message_bytes(&suspect, bytes[1])};

@@ -158,6 +158,7 @@ static void take_ping(struct hearsay_dissection *d, const struct message_ping *m
     number_if_any(d, "events_from", m->events_from);
     number_if_any(d, "sum", m->sum);
     number_if_any(d, "gone_sum", m->gone_sum);
+    number_if_any(d, "life", m->life);
 }
 
 static bool take_set_message(struct hearsay_dissection *d, struct hearsay_bytes in)

@@ -26,6 +26,12 @@ static inline bool lives_differ(uint32_t a, uint32_t b)
     return a > LIVES_QUESTION && b > LIVES_QUESTION && (a | LIVES_SURE) != (b | LIVES_SURE);
 }
 
+/* False also if one of them is unknown. */
+static inline bool lives_match(uint32_t a, uint32_t b)
+{
+    return a > LIVES_QUESTION && (a | LIVES_SURE) == (b | LIVES_SURE);
+}
+
 static inline void lives_set(struct members *m, struct turn *turn, uint32_t slot, uint32_t life)
 {
     const struct identity *i = members_read(m, slot)->identity;

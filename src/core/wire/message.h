@@ -50,6 +50,7 @@ struct message_ping {
     uint64_t sum;                        /* of all facts that the sender knows; 0 = absent */
     uint64_t gone_sum;                   /* of the members that went lately; 0 = absent */
     uint64_t events_from;                /* asks for a digest: of events from this Lamport time on; 0 = absent */
+    uint32_t life;                       /* of the process that the sender accuses; 0 = absent */
 };
 
 struct message_indirect_ping {

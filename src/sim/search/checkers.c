@@ -231,23 +231,24 @@ static void check_life(struct checkers *checkers, const struct seat *observer, c
     sight->left_life = 0;
 }
 
-/* One of the two runs Serf, and the first lists the second not at all, or at a former address. */
-static bool is_stranger_beside_serf(const struct seat *seat, const struct seat *other)
+/* The first lists the second not at all, or at a former address. */
+static bool has_lost_track(const struct seat *seat, const struct seat *other)
 {
     struct hearsay_member member = {0};
-    bool is_listed = hearsay_find_member(seat->host->node, other->host->name, &member) && lives_at(other, &member.address);
-    return !is_listed && (seat->plays_serf || other->plays_serf);
+    return !hearsay_find_member(seat->host->node, other->host->name, &member) || !lives_at(other, &member.address);
 }
 
 static void check_verdict(struct checkers *checkers, const struct seat *observer, const struct seat *subject,
-                          const struct hearsay_member *member)
+                          const struct hearsay_event *verdict)
 {
     const struct cluster_options *o = &checkers->cluster->options;
     bool is_quiet = checkers->cluster->world->now >= checkers->quiet_from, is_lossy = o->world.link.loss > 0;
+    bool is_taken_for_foreign = subject->plays_serf && observer->is_moved && verdict->cause.reason == HEARSAY_BECAUSE_PUSH_PULL;
     if (!checkers_breaks(checkers, PROMISE_VERDICTS, subject->host->node == NULL || subject->has_left) ||
-        checkers_exempt(checkers, EXEMPT_OLD_ADDRESS, !lives_at(subject, &member->address)) ||
+        checkers_exempt(checkers, EXEMPT_OLD_ADDRESS, !lives_at(subject, &verdict->member.address)) ||
         checkers_exempt(checkers, EXEMPT_OUT_OF_REACH, !reach_is_settled(&checkers->reach, observer, subject)) ||
-        checkers_exempt(checkers, EXEMPT_UNKNOWN_SERF, !is_quiet && is_stranger_beside_serf(subject, observer)) ||
+        checkers_exempt(checkers, EXEMPT_UNKNOWN_SERF, !is_quiet && observer->plays_serf && has_lost_track(subject, observer)) ||
+        checkers_exempt(checkers, EXEMPT_SERF_MISSED_MOVES, !is_quiet && is_taken_for_foreign && has_lost_track(subject, observer)) ||
         checkers_exempt(checkers, EXEMPT_NO_FINAL_PROBE, !o->node.final_probe && !is_quiet) ||
         checkers_exempt(checkers, EXEMPT_LOSS_WITHOUT_TCP, is_lossy && !o->node.stream_ping) ||
         checkers_exempt(checkers, EXEMPT_LOST_FINAL_PROBE, is_lossy && !is_quiet)) {
@@ -355,7 +356,7 @@ void checkers_on_event(struct checkers *checkers, struct seat *seat, const struc
     note_goodbye(subject, sight, event);
     check_incarnation(checkers, seat, subject, sight, &event->member);
     if (event->type == HEARSAY_MEMBER_FAILED) {
-        check_verdict(checkers, seat, subject, &event->member);
+        check_verdict(checkers, seat, subject, event);
     }
 }
 
