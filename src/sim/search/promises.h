@@ -73,6 +73,7 @@
     X(SERF_EVENT, EVENT_NUMBERS, "members of Serf neither send nor read numbers") \
     X(NO_NUMBER_HOLDER, EVENT_NUMBERS, "only members of Serf can still tell the event") \
     X(HOLDER_OUT_OF_REACH, EVENT_REPORTS, "no holder has been a reachable member with the event for 10 s") \
+    X(LONG_EXPIRED, EVENT_REPORTS, "a minute after event_history_s, ten answers end the search; only a paused member keeps the event") \
     X(BELOW_SNAPSHOT_CLOCK, EVENT_REPORTS, "a node without a journal cannot tell whether it had the event") \
     X(WRONG_CLOCK, WRITES_TAKEN, "within two minutes, a clock was wrong, or a block held messages back so that it looked wrong") \
     X(NO_MEMORY, WRITES_TAKEN, "the run makes allocations fail") \
