@@ -168,6 +168,38 @@ static void a_clock_beyond_2106_stands_still(void **state)
     assert_true(hlc_us_until(&h, 0, hlc_of_ms(end)) > 0);
 }
 
+static void hear_two_peers(struct hlc *h, uint64_t at_ms, uint64_t behind_ms)
+{
+    hlc_hear_wall_clock(h, at_ms * 1000, 1, NOON + at_ms - behind_ms);
+    hlc_hear_wall_clock(h, at_ms * 1000, 2, NOON + at_ms - behind_ms);
+}
+
+static void a_backlog_of_datagrams_says_nothing_about_clocks(void **state)
+{
+    (void)state;
+    struct hlc h;
+    hlc_init(&h, DRIFT, 0);
+    hlc_set_wall_clock(&h, 0, NOON);
+    hear_two_peers(&h, 1000, 0);
+    hear_two_peers(&h, 31000, 29000);
+    hear_two_peers(&h, 31100, 20000);
+    assert_false(hlc_is_astray(&h));
+    hear_two_peers(&h, 61000, 29000); /* the next one, with nothing fresh in between */
+    assert_false(hlc_is_astray(&h));
+    hear_two_peers(&h, 62000, 29000); /* the clocks were set back after all */
+    assert_true(hlc_is_astray(&h));
+}
+
+static void a_clock_that_is_ahead_at_the_start_is_found_at_once(void **state)
+{
+    (void)state;
+    struct hlc h;
+    hlc_init(&h, DRIFT, 0);
+    hlc_set_wall_clock(&h, 0, NOON);
+    hear_two_peers(&h, 10, 15000);
+    assert_true(hlc_is_astray(&h));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -175,6 +207,8 @@ int main(void)
         cmocka_unit_test(the_clock_never_goes_back),           cmocka_unit_test(a_full_counter_carries_into_the_milliseconds),
         cmocka_unit_test(what_is_too_far_ahead_is_refused),    cmocka_unit_test(the_median_of_the_peers_tells_whose_clock_is_wrong),
         cmocka_unit_test(a_clock_beyond_2106_stands_still),
+        cmocka_unit_test(a_backlog_of_datagrams_says_nothing_about_clocks),
+        cmocka_unit_test(a_clock_that_is_ahead_at_the_start_is_found_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

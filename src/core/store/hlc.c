@@ -7,6 +7,7 @@
 /* In 2106 the seconds since 1970, which are the epochs of the Merkle tree, no longer fit into 32 bits. A clock that shows more is wrong: ours stands
  * still an hour before that. */
 #define HLC_MS_MAX ((uint64_t)(UINT32_MAX - 3600) * 1000)
+#define HLC_BACKLOG_MS 1000 /* datagrams that have waited together arrive within this */
 
 static uint64_t capped(uint64_t ms)
 {
@@ -26,6 +27,7 @@ void hlc_set_wall_clock(struct hlc *h, uint64_t host_now, uint64_t unix_ms)
         h->peers[i].ahead_ms -= (int64_t)unix_ms - (int64_t)before;
     }
     h->median_ms -= before != 0 && h->peer_count >= 2 ? (int64_t)unix_ms - (int64_t)before : 0;
+    h->backlog_ms += (int64_t)unix_ms - (before != 0 ? (int64_t)before : HLC_BACKLOG_MS);
     h->wall_ms = unix_ms;
     h->wall_at = host_now;
 }
@@ -126,6 +128,16 @@ static void find_median(struct hlc *h)
     h->median_ms = h->peer_count < 2 || (nearer > 0 && agreeing < 2) ? 0 : nearer;
 }
 
+/* After a pause or a stalled queue, old datagrams make their senders' clocks look set back by lag_ms. They come in one burst, and none
+ * is older than the burst before. A clock that is really set back still looks so afterwards. */
+static bool note_backlog(struct hlc *h, int64_t now_ms, int64_t lag_ms)
+{
+    if (lag_ms > HLC_BACKLOG_MS + h->drift_max_ms / 2 && now_ms - lag_ms >= h->backlog_ms) {
+        h->backlog_ms = now_ms;
+    }
+    return lag_ms > HLC_BACKLOG_MS && now_ms - h->backlog_ms < HLC_BACKLOG_MS;
+}
+
 void hlc_hear_wall_clock(struct hlc *h, uint64_t host_now, uint64_t peer, uint64_t unix_ms)
 {
     uint64_t ours = hlc_wall_ms(h, host_now);
@@ -136,6 +148,10 @@ void hlc_hear_wall_clock(struct hlc *h, uint64_t host_now, uint64_t peer, uint64
     while (i < h->peer_count && h->peers[i].peer != peer) {
         i++;
     }
+    int64_t ahead_ms = (int64_t)unix_ms - (int64_t)ours, expected_ms = i < h->peer_count ? h->peers[i].ahead_ms : hlc_offset_ms(h);
+    if (note_backlog(h, (int64_t)ours, expected_ms - ahead_ms)) {
+        return;
+    }
     if (i == h->peer_count && h->peer_count < HLC_PEERS) {
         h->peer_count++;
     } else if (i == h->peer_count) {
@@ -143,7 +159,7 @@ void hlc_hear_wall_clock(struct hlc *h, uint64_t host_now, uint64_t peer, uint64
         h->peer_next = (h->peer_next + 1) % HLC_PEERS;
     }
     h->peers[i].peer = peer;
-    h->peers[i].ahead_ms = (int64_t)unix_ms - (int64_t)ours;
+    h->peers[i].ahead_ms = ahead_ms;
     find_median(h);
 }
 

@@ -21,6 +21,7 @@
 struct hlc {
     uint64_t last;             /* newest moment given out or accepted */
     uint64_t wall_ms, wall_at; /* the wall clock showed wall_ms (0 = never set) at host time wall_at (us) */
+    int64_t backlog_ms;        /* by our wall clock: when the last backlog of datagrams came, or else our start */
     uint32_t drift_max_ms;
     struct {
         uint64_t peer;
@@ -68,7 +69,7 @@ uint64_t hlc_next(struct hlc *h, uint64_t host_now);
 bool hlc_is_plausible(const struct hlc *h, uint64_t host_now, uint64_t hlc);
 /* Somebody else's moment. False, and ignored, when it is further ahead than the drift allowed. */
 bool hlc_witness(struct hlc *h, uint64_t host_now, uint64_t hlc);
-/* What a peer's wall clock shows; peer is any number that names it. */
+/* What a peer's wall clock shows; peer is any number that names it. A clock that seems set back counts only after a second. */
 void hlc_hear_wall_clock(struct hlc *h, uint64_t host_now, uint64_t peer, uint64_t unix_ms);
 /* The peer is gone, and its clock counts no more. */
 void hlc_forget_peer(struct hlc *h, uint64_t peer);

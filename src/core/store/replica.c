@@ -128,15 +128,6 @@ static void expire(struct replica *s, struct turn *turn)
     s->is_stuck = count < EXPIRED_AT_ONCE && is_expiring(s, turn);
 }
 
-/* The timer fires every second, so a longer gap means that the process did not run. */
-static void notice_pause(struct replica *s, const struct turn *turn)
-{
-    if (s->ran_at != 0 && turn->host_now - s->ran_at > turn_ms(3 * MERKLE_EPOCH_MS)) {
-        s->backlog_until = turn->host_now + turn_ms(MERKLE_EPOCH_MS);
-    }
-    s->ran_at = turn->host_now;
-}
-
 static uint64_t earlier(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
@@ -175,7 +166,6 @@ static void set_timer(struct replica *s, struct turn *turn)
 
 void replica_advance(struct replica *s, struct turn *turn)
 {
-    notice_pause(s, turn);
     wrong_clock_follow(s, turn);
     commit_done(s, turn, COMMITS_AT_ONCE);
     note_passed(s, turn);
@@ -245,16 +235,12 @@ void replica_set_wall_clock(struct replica *s, struct turn *turn, uint64_t unix_
 void replica_on_resumed(struct replica *s, struct turn *turn, uint64_t suspended_ms)
 {
     hlc_skip(&s->hlc, suspended_ms);
-    s->backlog_until = turn->host_now + turn_ms(MERKLE_EPOCH_MS);
     replica_advance(s, turn);
 }
 
 bool replica_hear_clock(struct replica *s, struct turn *turn, uint64_t peer, uint64_t hlc, uint64_t wall_ms)
 {
-    notice_pause(s, turn);
-    if (turn->host_now >= s->backlog_until || wall_ms + MERKLE_EPOCH_MS >= hlc_wall_ms(&s->hlc, turn->host_now)) {
-        hlc_hear_wall_clock(&s->hlc, turn->host_now, peer, wall_ms);
-    }
+    hlc_hear_wall_clock(&s->hlc, turn->host_now, peer, wall_ms);
     bool is_plausible = hlc_witness(&s->hlc, turn->host_now, hlc);
     turn->counters->drop_entry_clock += !is_plausible;
     replica_advance(s, turn);

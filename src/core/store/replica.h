@@ -49,8 +49,6 @@ struct replica {
     uint32_t refused_epoch; /* … and the newest one's epoch */
     struct dated_ahead dated_ahead;
     uint64_t steady_up_ms;  /* for so long after our start the clock had not leapt ahead: purge.c */
-    uint64_t ran_at;        /* host time of the last turn */
-    uint64_t backlog_until; /* host time; until then packets may have waited through a pause, and tell old clocks */
     bool is_disk_failing;
     uint32_t disk_failures; /* batches that were refused so far */
     bool is_stuck;          /* something has expired, and there is no memory for its tombstone */

@@ -236,7 +236,8 @@ static void call(struct audit *a, const struct machine *m, enum request_kind kin
     r->stage = err == HEARSAY_OK ? REQUEST_ACCEPTED : REQUEST_REFUSED;
     a->episode.has_busy_newcomer |=
         err == HEARSAY_OK && m->process.began_empty && m->team == a->episode.team && m->process.settings.key == a->fleet.teams[m->team].key;
-    expect(a, PROMISE_PERMISSIONS, is_right_answer(host->node, kind, err), m, hearsay_err_text(err));
+    bool is_exempt = checkers_exempt(a->checkers, EXEMPT_BORN_INTO_BACKLOG, err == HEARSAY_ERR_CLOCK_ASTRAY && host->began_amid_block);
+    expect(a, PROMISE_PERMISSIONS, is_exempt || is_right_answer(host->node, kind, err), m, hearsay_err_text(err));
     host_drain(host);
 }
 

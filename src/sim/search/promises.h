@@ -75,7 +75,8 @@
     X(HOLDER_OUT_OF_REACH, EVENT_REPORTS, "no holder has been a reachable member with the event for 10 s") \
     X(LONG_EXPIRED, EVENT_REPORTS, "a minute after event_history_s, ten answers end the search; only a paused member keeps the event") \
     X(BELOW_SNAPSHOT_CLOCK, EVENT_REPORTS, "a node without a journal cannot tell whether it had the event") \
-    X(WRONG_CLOCK, WRITES_TAKEN, "within two minutes, a clock was wrong, or a block held messages back so that it looked wrong") \
+    X(WRONG_CLOCK, WRITES_TAKEN, "a clock was wrong within two minutes") \
+    X(BORN_INTO_BACKLOG, WRITES_TAKEN, "a block has held datagrams from before the node's start, which make its clock look ahead") \
     X(NO_MEMORY, WRITES_TAKEN, "the run makes allocations fail") \
     X(ALL_HOLDERS_WIPED, WRITES_KEPT, "all disks that had the write are lost") \
     X(DELETE_FORGOTTEN, WRITES_KEPT, "a short forget_after_ms lets a deleted key return") \

@@ -341,6 +341,7 @@ hearsay_err host_start(struct host *host, const struct hearsay_options *options)
     host->disk.keep_hlc = (uint64_t)o.forget_after_ms << 16;
     o.store_hlc_mark = host->disk.hlc_mark;
     o.store_purge_hlc = host->disk.purge_hlc;
+    host->began_amid_block = world->blocked_count > 0;
     host->node = hearsay_create(&o, host_now(host), &err);
     if (host->node == NULL) {
         return err;
@@ -372,6 +373,7 @@ static void stop(struct host *host, enum host_state state, bool tells_peers)
     network_host_stopped(host, tells_peers);
     hearsay_destroy(host->node);
     host->node = NULL;
+    host->world->blocked_count -= host->is_blocked;
     host->is_starved = host->is_blocked = false;
 }
 
@@ -421,6 +423,7 @@ void host_thaw(struct host *host)
 
 void host_block(struct host *host)
 {
+    host->world->blocked_count += !host->is_blocked && host->node != NULL;
     host->is_blocked = host->node != NULL;
 }
 
@@ -430,6 +433,7 @@ void host_unblock(struct host *host)
     if (!host->is_blocked) {
         return;
     }
+    host->world->blocked_count--;
     host->is_blocked = false;
     host->unsent = NULL;
     host->unsent_end = &host->unsent;

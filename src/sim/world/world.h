@@ -77,6 +77,7 @@ struct world {
     struct hearsay_pool *pool;
     uint64_t nonces;             /* of cipher_toy */
     uint64_t inputs;             /* given to nodes so far */
+    uint32_t blocked_count;      /* hosts whose messages wait */
     uint64_t wire_bytes[SITES_MAX][SITES_MAX]; /* sent from site to site, with the headers of IP, UDP and TCP */
 
     struct heap agenda, wakes;   /* events by number; hosts' deadlines by host number */
