@@ -66,6 +66,7 @@
     X(SERF_DEADLINES, DEADLINES, "Serf repairs only by its periodic state sync") \
     X(NO_SWEEP, DEADLINES, "the sweep needs nine members") \
     X(PLAIN_SWIM, DEADLINES, "without a final probe, a wrong suspicion lasts until gossip refutes it") \
+    X(NO_BUDDY, DEADLINES, "without `buddy`, a suspect that has missed the rumour hears of it only with the final probe") \
     X(STORE_RUN, DEADLINES, "runs without a store try the mass failure at less cost") \
     X(BEFORE_JOIN, EVENT_ORDER, "the event precedes the first join, or follows it within 2 s plus the clock jumps") \
     X(BEFORE_SNAPSHOT_START, EVENT_ORDER, "a node without a journal skips events from before its start that it has probably had") \
