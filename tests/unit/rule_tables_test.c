@@ -90,6 +90,22 @@ static void a_gap_waits_for_a_sender_that_may_return(void **context)
     }
 }
 
+static void a_gap_is_given_up_only_on_fresh_answers(void **context)
+{
+    static const struct {
+        uint64_t since, last_call_at, now, patience; /* in seconds */
+        enum gap_step step;
+    } rows[] = {{1, 0, 1, 0, GAP_GIVE_UP},      {1, 0, 3, 3, GAP_ASK},         {1, 0, 4, 3, GAP_GIVE_UP}, {1, 0, 9, 0, GAP_CALL_LAST},
+                {1, 0, 30, 30, GAP_ASK},        {1, 0, 31, 30, GAP_CALL_LAST}, {1, 31, 31, 30, GAP_ASK},  {1, 31, 32, 30, GAP_GIVE_UP},
+                {1, 31, 40, 30, GAP_CALL_LAST}, {32, 31, 33, 30, GAP_ASK}};
+    (void)context;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct gap gap = {.since = rows[i].since * SECOND, .last_call_at = rows[i].last_call_at * SECOND};
+        assert_int_equal(gap_next_step(&gap, rows[i].now * SECOND, rows[i].patience * SECOND, 0), rows[i].step);
+        assert_int_equal(gap_next_step(&gap, rows[i].now * SECOND, GAP_FOREVER, 1), GAP_ASK);
+    }
+}
+
 static void each_input_moves_a_peer(void **context)
 {
     static const char letters[] = "AUMKYS-"; /* asked, undated, matched, skewed, younger, synced, absent */
@@ -147,13 +163,10 @@ static void a_death_needs_so_many_silent_probes(void **context)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_state_decides_which_events_concern_a_node),
-        cmocka_unit_test(only_the_first_state_is_special),
-        cmocka_unit_test(a_clock_of_own_events_is_no_snapshot),
-        cmocka_unit_test(a_gap_waits_for_a_sender_that_may_return),
-        cmocka_unit_test(each_input_moves_a_peer),
-        cmocka_unit_test(completeness_follows_from_the_state_of_a_peer),
-        cmocka_unit_test(a_death_needs_so_many_silent_probes),
+        cmocka_unit_test(the_state_decides_which_events_concern_a_node), cmocka_unit_test(only_the_first_state_is_special),
+        cmocka_unit_test(a_clock_of_own_events_is_no_snapshot),          cmocka_unit_test(a_gap_waits_for_a_sender_that_may_return),
+        cmocka_unit_test(a_gap_is_given_up_only_on_fresh_answers),       cmocka_unit_test(each_input_moves_a_peer),
+        cmocka_unit_test(completeness_follows_from_the_state_of_a_peer), cmocka_unit_test(a_death_needs_so_many_silent_probes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

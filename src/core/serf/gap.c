@@ -4,6 +4,9 @@
  */
 #include "core/serf/gap.h"
 
+#define ANSWER_FRESH_US 5000000u
+#define LAST_CALL_US 1000000u
+
 uint64_t gap_patience_us(enum gap_sender sender, enum gap_members members, bool can_wait)
 {
     /* In seconds. A message may still be under way for 3, and members that have just restarted need 10 to find the sender. */
@@ -19,6 +22,19 @@ uint64_t gap_patience_us(enum gap_sender sender, enum gap_members members, bool 
         return GAP_FOREVER;
     }
     return patience_s[sender][members] * UINT64_C(1000000);
+}
+
+enum gap_step gap_next_step(const struct gap *gap, uint64_t now, uint64_t patience_us, uint64_t far_us)
+{
+    if (patience_us == GAP_FOREVER || (patience_us != 0 && now - gap->since < patience_us + 10 * far_us)) {
+        return GAP_ASK;
+    }
+    bool has_called = gap->last_call_at > gap->since;
+    uint64_t age_us = now - (has_called ? gap->last_call_at : gap->since);
+    if (age_us > ANSWER_FRESH_US + 2 * far_us) {
+        return GAP_CALL_LAST;
+    }
+    return has_called && age_us < LAST_CALL_US + far_us ? GAP_ASK : GAP_GIVE_UP;
 }
 
 bool gap_note_answer(struct gap *gap, uint32_t slot)

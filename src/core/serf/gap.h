@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The search for the first missing message of one sender, and the rule that ends it. The node asks each member until that one says that
- * it lacks the message. In a large cluster it asks a sample of GAP_SAMPLE members.
+ * it lacks the message. In a large cluster it asks a sample of GAP_SAMPLE members. A member may get the message after it has answered, so
+ * a long search ends with a last call to all that have.
  */
 #ifndef HEARSAY_SERF_GAP_H
 #define HEARSAY_SERF_GAP_H
@@ -15,6 +16,7 @@
 struct gap {
     uint64_t ask_at;                   /* 0 = nothing is missing */
     uint64_t since;                    /* its start, or the last answer that offered the message */
+    uint64_t last_call_at;             /* 0 = there was none */
     uint64_t kept_from;                /* of the members that have dropped it, the lowest number that one still has; 0 = none has */
     int64_t gone_at;                   /* host time: the number before that was sent by then */
     uint64_t lacking[GAP_SAMPLE / 64]; /* members that have answered without it, by slot modulo GAP_SAMPLE */
@@ -42,6 +44,11 @@ enum gap_members {
 /* For how long the node searches before it reports the message as missed. can_wait: nothing waits behind the gap, and the sender's history
  * has not expired. */
 uint64_t gap_patience_us(enum gap_sender sender, enum gap_members members, bool can_wait);
+
+enum gap_step { GAP_ASK, GAP_CALL_LAST, GAP_GIVE_UP };
+
+/* far_us: the round trip to the farthest site. */
+enum gap_step gap_next_step(const struct gap *gap, uint64_t now, uint64_t patience_us, uint64_t far_us);
 
 static inline bool gap_has_answered(const struct gap *gap, uint32_t slot)
 {
