@@ -70,6 +70,23 @@ static void ticks_only(struct story *c, struct hearsay_options *options, unsigne
     options->eager = 0;
 }
 
+static void sparse_ticks(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    ticks_only(c, options, number);
+    options->retransmit_mult = 1;
+}
+
+STORY(a_query_reaches_those_whom_plain_gossip_leaves_out)
+{
+    start_with(c, 9, sparse_ticks);
+    for (unsigned asker = 1; asker <= 9; asker++) {
+        advance(c, seconds(10));
+        ask(c, n(asker), "round", "trip");
+        expect(c, stats_of(c, n(asker)).query_queue == 1, "the query counts once");
+        expect_told_within(c, ms(8 * 200), everyone, HEARSAY_QUERY, n(asker)); /* a tick for each member of a ring */
+    }
+}
+
 STORY(fifty_have_acknowledged_within_a_tenth_of_a_second)
 {
     start(c, 50);

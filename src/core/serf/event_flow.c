@@ -422,6 +422,24 @@ static void offer_positions(struct event_flow *f, struct membership *b, struct t
     }
 }
 
+/* Random gossip leaves members out, and a query may end before repair reaches them. So a tick stands in for its eager copies. */
+static void pass_queries_on(struct event_flow *f, const struct membership *b, struct turn *turn)
+{
+    for (struct flowing_event *e = f->first; e != NULL;) {
+        if (!e->is_query) {
+            e = e->next;
+            continue;
+        }
+        struct load load = load_from(f, e, b, turn, turn->now);
+        for (uint32_t i = 0; i < f->links.count; i++) {
+            if (may_be_able(&b->members, f->links.slots[i], NULL)) {
+                send(&load, b, turn, f->links.slots[i]);
+            }
+        }
+        e = load.end;
+    }
+}
+
 void event_flow_on_repeat(struct event_flow *f, struct membership *b, struct turn *turn, const struct history *history, uint64_t clock)
 {
     uint32_t slots[255];
@@ -430,7 +448,9 @@ void event_flow_on_repeat(struct event_flow *f, struct membership *b, struct tur
         turn->now > interval / 4 ? turn->now - interval / 4 : 0; /* those who were told first pass it on meanwhile, in order */
     uint32_t count = site_map_choose(&b->sites, &b->members, turn, turn->options->gossip_nodes, members_is_other_living, NULL, slots);
     f->links = rings_links(b, turn);
-    if (are_all_able(f, &b->members, turn)) {
+    if (!turn->options->eager) {
+        pass_queries_on(f, b, turn);
+    } else if (are_all_able(f, &b->members, turn)) {
         offer_positions(f, b, turn, history, settled);
     }
     drop_told(f, turn, clock); /* only now, since a member may have asked for what the last round offered */
