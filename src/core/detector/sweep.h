@@ -3,8 +3,8 @@
  * The sweep finds the members that failed together. Random probes find the last of many late. So a node that holds three fresh suspicions
  * pings its successors on each ring, and accuses the silent ones that stand before the second that answers. Each failed member thus gets
  * six independent accusers within seconds, which is enough for the shortest suspicion. The verdict still needs the final probe.
- * Up to 32 members, two suspicions start a sweep, or one and two silent controls. Where the rings carry no news, as in such a cluster,
- * a sweep goes on to the third that answers.
+ * Up to 32 members, two suspicions start a sweep, or one if two controls are silent or controls are off. Where the rings carry no news,
+ * as in such a cluster, a sweep goes on to the third that answers.
  *
  * Differs: in memberlist each suspicion and each confirmation waits for a random probe.
  */
