@@ -18,6 +18,7 @@
 #define MEMORY_BASE_BYTES (768u << 10)  /* besides its members: queues, streams, recorder */
 #define MEMORY_MEMBER_BYTES 2048u
 #define MEMORY_EVENT_BYTES 320u         /* short ones, in the history and among those of the last event_buffer Lamport times */
+#define MEMORY_RECENT_BYTES 128u        /* the latter part alone */
 #define MEMORY_LARGE_BYTES 3200u        /* the large events of the search */
 #define MEMORY_STREAM_BYTES (64u << 10) /* lists and recent events that are still arriving: on slow links many do at a time */
 #define MEMORY_STORE_BYTES (384u << 10) /* the few hundred keys of the search, with indexes and tree */
@@ -407,6 +408,16 @@ static void check_counters(struct checkers *checkers, const struct seat *seat)
     }
 }
 
+static uint64_t bytes_of_exchanged_events(const struct hearsay_node *node)
+{
+    uint64_t count = 0;
+    struct hearsay_hearing hearing;
+    for (uint64_t position = 0; hearsay_next_hearing(node, &position, &hearing);) {
+        count += hearing.how == HEARSAY_HEARD_EXCHANGE;
+    }
+    return MEMORY_RECENT_BYTES * count;
+}
+
 static void check_memory(struct checkers *checkers, const struct seat *seat)
 {
     struct hearsay_stats stats;
@@ -423,7 +434,9 @@ static void check_memory(struct checkers *checkers, const struct seat *seat)
     size_t limit = MEMORY_BASE_BYTES + (size_t)MEMORY_MEMBER_BYTES * stats.members + (size_t)MEMORY_STREAM_BYTES * stats.streams +
                    (checkers->cluster->options.node.store ? MEMORY_STORE_BYTES : 0);
     if (checkers_breaks(checkers, PROMISE_MEMORY, seat->bytes <= limit) &&
-        !checkers_exempt(checkers, EXEMPT_KEPT_EVENTS, seat->bytes <= limit + event_bytes - row->stale_bytes)) {
+        !checkers_exempt(checkers, EXEMPT_KEPT_EVENTS, seat->bytes <= limit + event_bytes - row->stale_bytes) &&
+        !checkers_exempt(checkers, EXEMPT_EXCHANGED_EVENTS,
+                         seat->bytes <= limit + event_bytes - row->stale_bytes + bytes_of_exchanged_events(seat->host->node))) {
         checkers_blame(checkers, "memory has limits: %s with %u members holds %zu bytes, more than %zu", seat->host->name, stats.members,
                        seat->bytes, limit);
     }

@@ -60,6 +60,7 @@
     X(MOVED_ASKER, COUNTERS, "until all agree after a move, the vote on a name comes from an unlisted address") \
     X(UNSETTLED, COUNTERS, "until all agree after a start, two lists may have nobody in common") \
     X(KEPT_EVENTS, MEMORY, "events stay until all members have been back for 150 s") \
+    X(EXCHANGED_EVENTS, MEMORY, "a newcomer remembers its seed's events of the last event_buffer Lamport times, and delivers none") \
     X(LOSSY_VIEWS, AGREEMENT, "under loss refutations never cease, so each view must be exact once") \
     X(LOSSY_QUERY, QUERIES, "a lost acknowledgement is not repeated") \
     X(SERF_QUERY, QUERIES, "Serf does not repair a missed query") \
