@@ -265,6 +265,7 @@ static void on_member(void *part, const struct hearsay_event *event)
 static struct web_api api_of(const struct config *config)
 {
     static const char *const read_fields[] = {"X-Consul-Knownleader", "true", "X-Consul-Lastcontact", "0", NULL};
+    static const char *const stale_fields[] = {"X-Consul-Knownleader", "false", "X-Consul-Lastcontact", "30000", NULL};
     return (struct web_api){.title = "Consul's API",
                             .address = config->consul_addr,
                             .default_port = CONSUL_PORT,
@@ -273,6 +274,7 @@ static struct web_api api_of(const struct config *config)
                             .is_consul = true,
                             .index_field = "X-Consul-Index",
                             .read_fields = read_fields,
+                            .stale_fields = stale_fields,
                             .tidy_path = tidy_path,
                             .refuse_route = refuse_route,
                             .tolerates = tolerates,

@@ -53,8 +53,12 @@ const char *kv_written_text(const struct kv_item *item, char out[32]);
 /* Is the key of a possible length? False after saying why not. */
 bool kv_check_key(struct hearsay_bytes key);
 
-/* Waits until the agent has all entries. False after saying why it has not, and `outcome`. */
-bool kv_await_complete(uint64_t timeout_ms, const char *outcome);
+/* The flag --stale: what an agent has after a restart without its cluster will do. */
+extern bool kv_accepts_stale;
+#define KV_STALE_FLAG {"stale", FLAG_SWITCH, &kv_accepts_stale, NULL, "accept the entries of a restarted agent that has reached nobody for 30s"}
+
+/* Waits until the agent has all entries, or with --stale until it is stranded. False after saying why it has not, and `outcome`. */
+bool kv_await_complete(uint64_t timeout_ms, const char *outcome, bool *is_stale);
 /* Shows every entry whose key begins with prefix, in the order of the keys, until visit answers false. False when not all were shown. */
 typedef bool (*kv_visit)(void *context, const struct kv_item *item);
 bool kv_walk(struct hearsay_bytes prefix, bool has_values, kv_visit visit, void *context);

@@ -18,6 +18,8 @@
 #define QUIET_MS 1000    /* a longer wait is announced */
 #define PATIENCE_MS 5000 /* of a list, for an agent that expects to be complete soon */
 
+bool kv_accepts_stale;
+
 struct listing {
     bool is_json, is_terminal, has_values;
     kv_visit visit;  /* who takes the entries; NULL = they are printed */
@@ -26,6 +28,7 @@ struct listing {
     uint64_t count;
     struct columns table;
     char gap[256]; /* why entries were missing when the list began; empty if none were */
+    bool is_stale; /* the agent is stranded: nobody is going to fill the gap */
     uint8_t last[KV_KEY_MAX];
     size_t last_size;
 };
@@ -101,6 +104,11 @@ static bool ask_page(struct client *client, const struct listing *l, struct hear
                                 field_bool("Values", l->has_values)));
 }
 
+static bool is_accepted(const struct listing *l)
+{
+    return l->gap[0] == '\0' || (l->is_stale && kv_accepts_stale);
+}
+
 /* Asks until the agent is complete, or time is up. Later pages do not matter: what it misses then was written after the list began. */
 static bool first_page(struct client *client, struct listing *l, struct hearsay_bytes prefix, uint64_t timeout_ms, struct hearsay_bytes *page)
 {
@@ -110,10 +118,11 @@ static bool first_page(struct client *client, struct listing *l, struct hearsay_
         if (!ask_page(client, l, prefix) || !client_next(client, page, false)) {
             return false;
         }
-        (void)ANSWER_READ(*page, INTO("Incomplete", &gap), INTO("Brief", &is_brief));
+        l->is_stale = false;
+        (void)ANSWER_READ(*page, INTO("Incomplete", &gap), INTO("Brief", &is_brief), INTO("Stale", &l->is_stale));
         snprintf(l->gap, sizeof l->gap, "%.*s", (int)gap.size, gap.size == 0 ? "" : (const char *)gap.data);
         plain_tame(l->gap);
-        if (gap.size == 0 || waited_ms >= (timeout_ms == 0 && is_brief ? PATIENCE_MS : timeout_ms)) {
+        if (is_accepted(l) || waited_ms >= (timeout_ms == 0 && is_brief ? PATIENCE_MS : timeout_ms)) {
             return true;
         }
         if (waited_ms == QUIET_MS) {
@@ -123,7 +132,7 @@ static bool first_page(struct client *client, struct listing *l, struct hearsay_
     }
 }
 
-bool kv_await_complete(uint64_t timeout_ms, const char *outcome)
+bool kv_await_complete(uint64_t timeout_ms, const char *outcome, bool *is_stale)
 {
     struct listing l = {.last_size = KV_KEY_MAX};
     struct client client;
@@ -134,10 +143,11 @@ bool kv_await_complete(uint64_t timeout_ms, const char *outcome)
     }
     bool is_answered = first_page(&client, &l, bytes_of_string(""), timeout_ms, &page);
     client_close(&client);
-    if (is_answered && l.gap[0] != '\0') {
+    if (is_answered && !is_accepted(&l)) {
         command_fail("%s: ask another agent, or raise --timeout; %s", l.gap, outcome);
     }
-    return is_answered && l.gap[0] == '\0';
+    *is_stale = l.is_stale;
+    return is_answered && is_accepted(&l);
 }
 
 /* ---- all of it ---- */
@@ -147,6 +157,20 @@ static void show_progress(const struct listing *l, bool is_end)
     if (l->is_terminal) {
         fprintf(stderr, "\r%llu entries%s", (unsigned long long)l->count, is_end ? "\n" : "");
     }
+}
+
+/* An empty list would deny keys that the others may have, so even --stale fails with one. */
+static int judge_list(const struct listing *l)
+{
+    if (l->gap[0] == '\0') {
+        return EXIT_DONE;
+    }
+    if (!is_accepted(l) || l->count == 0) {
+        const char *remedy = l->is_stale && l->count > 0 ? "add --stale to accept what it has" : "try again later";
+        return command_fail("the list may be incomplete: %s; ask another agent, or %s", l->gap, remedy);
+    }
+    fprintf(stderr, "The entries are stale, and some may be missing: %s.\n", l->gap);
+    return EXIT_DONE;
 }
 
 static int walk(struct client *client, struct listing *l, struct hearsay_bytes prefix)
@@ -175,7 +199,7 @@ static int walk(struct client *client, struct listing *l, struct hearsay_bytes p
     if (fflush(stdout) != 0) {
         return command_fail("cannot write: %s", strerror(errno));
     }
-    return l->gap[0] == '\0' ? EXIT_DONE : command_fail("the list may be incomplete: %s; ask another agent, or try again later", l->gap);
+    return judge_list(l);
 }
 
 static int list(struct listing *l, int count, char **arguments)
@@ -230,6 +254,15 @@ static int run_export(int count, char **arguments)
     return list(&l, count, arguments);
 }
 
+static const struct flag list_flags[] = {
+    COMMAND_FORMAT_FLAG("how to print (default text)"),
+    KV_STALE_FLAG,
+    COMMAND_RPC_FLAGS,
+    {.name = NULL},
+};
+
+static const struct flag export_flags[] = {KV_STALE_FLAG, COMMAND_RPC_FLAGS, {.name = NULL}};
+
 const struct command command_kv_list = {
     .name = "kv list",
     .summary = "list entries in the order of their keys",
@@ -237,7 +270,7 @@ const struct command command_kv_list = {
     .text = "  Lists the entries whose keys begin with PREFIX, or all, with size, version, time and writer. If the agent lacks\n"
             "  entries, it lists what is there, says so and exits with 1.\n\n"
             "    hearsay kv list --format json session/\n",
-    .flags = command_format_flags,
+    .flags = list_flags,
     .most = 1,
     .run = run_list,
 };
@@ -250,7 +283,7 @@ const struct command command_kv_export = {
         "  Writes a JSON line per entry to standard output, which kv import takes: the key (key_base64 if it is no text), the value in\n"
         "  base64, and ttl_s and expires_ms if the entry expires. If the agent lacks entries, it says so and exits with 1.\n\n"
         "    hearsay kv export session/ > sessions.jsonl\n",
-    .flags = command_rpc_flags,
+    .flags = export_flags,
     .most = 1,
     .run = run_export,
 };
