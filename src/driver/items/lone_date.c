@@ -7,19 +7,11 @@
 #include "core/base/bytes.h"
 #include "driver/system.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 uint64_t lone_date_boot(void)
 {
-    char id[40];
-    int fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return 0;
-    }
-    ssize_t size = read(fd, id, sizeof id);
-    close(fd);
-    return size <= 0 ? 0 : bytes_hash(bytes_of(id, (size_t)size), 0);
+    uint8_t id[SYSTEM_BOOT_ID_MAX];
+    size_t size = system_boot_id(id);
+    return size == 0 ? 0 : bytes_hash(bytes_of(id, size), 0);
 }
 
 struct lone_date lone_date_now(uint64_t boot, uint64_t own_ms)
