@@ -12,6 +12,7 @@ static void on_guard(uv_timer_t *timer)
 {
     struct world *w = timer->data;
     w->is_late = true;
+    uv_stop(&w->loop); /* or the loop may go to sleep after its timers, with nothing left to wake it */
 }
 
 int world_setup(void **state)

@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "../lib/loop.h"
 #include "agent/handlers/handlers.h"
 
 #include <errno.h>
@@ -266,7 +267,7 @@ static void items_report_their_result_and_judges_can_be_cancelled(void **state)
 static void until_idle(void)
 {
     while (handlers.running > 0) {
-        uv_run(&loop, UV_RUN_ONCE);
+        loop_turn(&loop);
     }
 }
 

@@ -16,6 +16,7 @@
 #include "agent/rpc/requests.h"
 #include "common/rpc/fields.h"
 #include "../agent/small_world.h"
+#include "../lib/loop.h"
 #include "core/wire/msgpack.h"
 
 #include <errno.h>
@@ -61,23 +62,13 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void on_time(uv_timer_t *timer)
-{
-    *(bool *)timer->data = true;
-}
-
 /* Runs the loop until condition holds, at most ms. */
 #define UNTIL(ms, condition) \
     do { \
-        bool is_late = false; \
-        uv_timer_t timer = {.data = &is_late}; \
-        uv_timer_init(&loop, &timer); \
-        uv_timer_start(&timer, on_time, (ms), 5); \
+        uv_update_time(&loop); \
         for (uint64_t end = uv_now(&loop) + (ms); !(condition) && uv_now(&loop) < end;) { \
-            uv_timer_start(&timer, on_time, 5, 0); \
-            uv_run(&loop, UV_RUN_ONCE); \
+            loop_turn(&loop); \
         } \
-        uv_close((uv_handle_t *)&timer, NULL); \
         uv_run(&loop, UV_RUN_NOWAIT); \
         assert_true(condition); \
     } while (0)

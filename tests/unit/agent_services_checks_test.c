@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "../lib/loop.h"
 #include "agent/services/checks.h"
 
 #include <signal.h>
@@ -53,7 +54,7 @@ static struct check *begin(const struct check_definition *d)
 static void run_until(const struct check *check, uint64_t runs, int wanted)
 {
     while (checks.runs < runs || (wanted >= 0 && (int)check->state != wanted) || check->running != NULL) {
-        uv_run(&loop, UV_RUN_ONCE);
+        loop_turn(&loop);
     }
 }
 
@@ -171,7 +172,7 @@ static void only_so_many_run_at_once_and_all_get_their_turn(void **state)
     for (int i = 0; i < 60; i++) {
         while (all[i]->state != HEARSAY_SERVICE_PASSING) {
             assert_true(checks.scripts.running <= CHECKS_SCRIPTS);
-            uv_run(&loop, UV_RUN_ONCE);
+            loop_turn(&loop);
         }
     }
     for (int i = 0; i < 60; i++) { /* in the midst of whatever they do */
