@@ -41,11 +41,15 @@ sed -n '/^ *args:/,/^ *env:/s/^ *- //p' "$manifest" | tail -n +2 |
     sed "s/ *#.*//; s,\$(NAME),pod-0,; s,\$(POD_IP),$pods.1,; s,/run/secrets/hearsay,$work/secrets,; s,/etc/hearsay,$work/etc,; s,--retry-join=hearsay,--retry-join=$pods.2:17946," >"$work/arguments"
 [ "$(wc -l <"$work/arguments")" -ge 8 ] || fail "arguments: $(cat "$work/arguments")"
 grep -q '\$(\|/run/' "$work/arguments" && fail "not replaced: $(cat "$work/arguments")"
+# The pod's user may not be allowed into the build folder, so it gets a copy of the program and its module, as in an image.
 chmod 711 "$work"
+install "$HEARSAY" "$work/hearsay"
+module=$(dirname "$HEARSAY")/src/agent/http/hearsay-http.so
+[ ! -e "$module" ] || install "$module" "$work/"
 as="setpriv --reuid=$user --regid=$user --clear-groups --no-new-privs --bounding-set=-all"
-$as "$HEARSAY" version >/dev/null 2>&1 || as= # this folder may not be for everybody
+$as env "$work/hearsay" version >/dev/null 2>&1 || as= # TMPDIR may be private too; setpriv itself still has root's rights
 # shellcheck disable=SC2046 # a list
-$as "$HEARSAY" agent $(cat "$work/arguments") >"$work/pod-0.log" 2>&1 &
+$as "$work/hearsay" agent $(cat "$work/arguments") >"$work/pod-0.log" 2>&1 &
 first=$!
 
 probe() { # PATH CODE
