@@ -304,8 +304,8 @@ STORY(a_leave_waits_for_accepted_messages_but_not_for_ever)
     send_many(c, n1, n2, 1, 64); /* after the goodbye */
     advance(c, seconds(2));
     const struct tally *t = tally(c, n1);
-    expect(c, t->arrived == 3 && t->unknown == 3 && t->open_at_leave == 0, "each has its outcome before the leave is done");
-    expect_received(c, n2, 3);
+    expect(c, t->arrived == 4 && t->unknown == 2 && t->open_at_leave == 0, "each has its outcome before the leave is done");
+    expect_received(c, n2, 4);
     expect_never_told(c, everyone, HEARSAY_MEMBER_FAILED, nobody);
 }
 
@@ -412,6 +412,90 @@ STORY(a_member_that_was_away_learns_of_a_restart_and_a_cut_is_none)
     advance(c, seconds(5));
     expect_restarts(c, 5, n2, 1);
     expect_restarts(c, 5, n5, 0);
+}
+
+/* n1 queues the messages of all others, and takes one in each `pause`. It holds its senders while more than `most` wait. */
+static void read_slowly(struct story *c, span time, span pause, unsigned most, bool renews_hold)
+{
+    unsigned taken = 0;
+    bool is_held = false;
+    for (span end = time_of(c) + time, take_at = time_of(c) + pause; time_of(c) < end; advance(c, ms(is_held ? 50 : 1))) {
+        bool takes = time_of(c) >= take_at && taken < tally(c, n1)->received;
+        if (takes) {
+            taken++;
+            take_at = time_of(c) + pause;
+        }
+
+        bool is_full = tally(c, n1)->received - taken > most;
+        if (is_full != is_held || (takes && renews_hold)) {
+            hold(c, n1, is_full);
+            is_held = is_full;
+        }
+    }
+    hold(c, n1, false);
+}
+
+static void expect_all_arrive(struct story *c, unsigned count, unsigned each)
+{
+    for (unsigned i = 2; i <= count; i++) {
+        expect_all_done_within(c, seconds(10), n(i));
+        expect(c, tally(c, n(i))->arrived == each, "all messages of n%u arrive, not only %u", i, tally(c, n(i))->arrived);
+    }
+    expect_received(c, n1, (count - 1) * each);
+}
+
+STORY(a_reader_that_takes_a_message_every_30_s_loses_nothing)
+{
+    begin(c, 40, NULL);
+    for (unsigned i = 2; i <= 40; i++) {
+        send_many(c, n(i), n1, 60, 10000);
+    }
+    read_slowly(c, seconds(200), seconds(29.9), 10, true);
+    expect_all_arrive(c, 40, 60);
+}
+
+STORY(a_reader_that_only_begins_and_ends_holds_is_not_flooded)
+{
+    begin(c, 9, NULL);
+    for (unsigned i = 2; i <= 9; i++) {
+        send_many(c, n(i), n1, 200, 10000);
+    }
+    read_slowly(c, seconds(90), ms(200), 100, false);
+    expect_all_arrive(c, 9, 200);
+}
+
+STORY(senders_give_up_on_a_reader_that_has_stopped)
+{
+    begin(c, 3, NULL);
+    hold(c, n1, true);
+    send_many(c, n2, n1, 3, 64);
+    advance(c, seconds(20));
+    hold(c, n1, true);
+    advance(c, seconds(29));
+    expect(c, tally(c, n2)->unknown == 0, "it waits for 30 s after the last read");
+    expect_all_done_within(c, seconds(7), n2);
+    expect(c, tally(c, n2)->unknown == 3, "then it gives up");
+}
+
+STORY(a_member_that_has_left_hands_its_data_over)
+{
+    begin(c, 3, NULL);
+    begin_leave(c, n1);
+    advance(c, seconds(10));
+    expect_sees(c, n2, n1, LEFT);
+    send_many(c, n1, n2, 3, MIB);
+    expect_all_done_within(c, seconds(2), n1);
+    advance(c, seconds(90)); /* the list of n3 has dropped it by now */
+    send_many(c, n1, n3, 1, 64);
+    expect_all_done_within(c, seconds(2), n1);
+    expect(c, tally(c, n1)->arrived == 4, "all are confirmed");
+    expect(c, send_to(c, n2, n1, 4, true) == HEARSAY_ERR_UNKNOWN_MEMBER, "it gets no answer");
+
+    forget_for_good(c, n2, n1);
+    advance(c, seconds(2));
+    send_many(c, n1, n2, 1, 64);
+    expect_all_done_within(c, seconds(11), n1);
+    expect_received(c, n2, 3);
 }
 
 int main(int argc, char **argv)

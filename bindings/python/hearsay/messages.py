@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import threading
+import time
 from typing import TYPE_CHECKING, Optional
 
 from . import native
@@ -18,6 +19,7 @@ if TYPE_CHECKING:
 
 _MESSAGE_COST = 512  # as in include/hearsay/bindings.h
 _REPORT_BYTES = 1 << 18
+_REPORT_S = 0.02  # a slow reader reports each message, so that its senders keep waiting
 
 
 class Delivery:
@@ -45,6 +47,7 @@ class Messages:
         self._node = node
         self._deliveries: dict[int, Delivery] = {}  # only the channel's reader uses it
         self._taken = 0
+        self._report_at = 0.0
         self._lock = threading.RLock()
 
     def send(self, member: str, payload: bytes, reliable: bool) -> Steps[Delivery]:
@@ -76,6 +79,7 @@ class Messages:
             return
         with self._lock, contextlib.suppress(Error):  # the node may be closed
             self._taken += len(event.payload) + _MESSAGE_COST
-            if self._taken >= _REPORT_BYTES:
-                taken, self._taken = self._taken, 0
+            now = time.monotonic()
+            if self._taken >= _REPORT_BYTES or now >= self._report_at:
+                taken, self._taken, self._report_at = self._taken, 0, now + _REPORT_S
                 self._node._channel.post("messages_taken", numbers=[taken])

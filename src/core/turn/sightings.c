@@ -197,6 +197,18 @@ void sightings_on_eviction(struct sightings *s, uint64_t now, const char *name, 
     }
 }
 
+bool sightings_is_evicted(const struct sightings *s, const char *name)
+{
+    for (uint32_t i = 0; i < s->count; i++) {
+        const struct dossier *dossier = s->places[i].dossier;
+        const struct sighting *eviction = &dossier->seen[SIGHTING_EVICTED];
+        if (eviction->total > 0 && bytes_equal(bytes_of_string(dossier->name), bytes_of_string(name))) {
+            return eviction->last_us >= dossier->seen[SIGHTING_BACK].last_us;
+        }
+    }
+    return false;
+}
+
 void sightings_on_outsider(struct sightings *s, uint64_t now, const struct hearsay_address *host)
 {
     struct outsider *place = s->outsiders;

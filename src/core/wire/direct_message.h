@@ -15,7 +15,7 @@
 enum direct_flag {
     DIRECT_CLOSE_IF_IDLE = 1, /* the receiver is short of descriptors */
     DIRECT_REFUSED = 2,       /* it takes nothing beyond the offset */
-    DIRECT_IN_LINE = 4        /* a large message waits for those of other senders */
+    DIRECT_IN_LINE = 4        /* the sender waits behind other messages, and the line moves */
 };
 
 struct direct_message {
