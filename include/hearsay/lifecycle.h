@@ -44,7 +44,7 @@ HEARSAY_API const char *hearsay_why_unready(const struct hearsay_node *node);
 /* ---- seeds, for hosts of the core ---- */
 
 enum hearsay_seed_kind {
-    HEARSAY_SEEDS_ONCE = 0,     /* one round. If it fails, the node is alone again */
+    HEARSAY_SEEDS_ONCE = 0,     /* one round. A node that already runs alone stays ready meanwhile */
     HEARSAY_SEEDS_REPEATED = 1, /* a round at each interval, so that islands merge. Without an interval it is ONCE */
     HEARSAY_SEEDS_REQUIRED = 2, /* one round, but the node keeps joining until it meets somebody or is the first */
     HEARSAY_SEEDS_SNAPSHOT = 3  /* members of a former run, one after the other until one answers */

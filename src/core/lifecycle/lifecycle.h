@@ -11,6 +11,8 @@
 struct lifecycle {
     enum phase phase;
     uint64_t since; /* host time at which the phase began */
+    bool has_ticked; /* the host has loaded the node's data, and runs it */
+    bool has_data;   /* while it is alone: it has entries, items or events */
     struct belonging belonging;
     char evicted_by[HEARSAY_NAME_MAX + 1];
 };
@@ -22,6 +24,22 @@ static inline void lifecycle_feed(const struct turn *turn, enum phase_input inpu
     if (next != l->phase) {
         l->phase = next;
         l->since = turn->host_now;
+    }
+}
+
+#define LIFECYCLE_START_US 1000U      /* a one-off join within this time is a part of the start */
+#define LIFECYCLE_SERVING_US 2000000U /* a program that has run alone for so long is no longer starting */
+
+/* A join that nobody repeats may fail, so it must not take a node out of service that has been serving alone. An operator's join leaves
+ * every running node in service. A program's join does so once the node has data; before that, the program may be waiting to be ready. */
+static inline void lifecycle_on_one_off_join(const struct turn *turn, bool is_by_operator)
+{
+    const struct lifecycle *l = turn->lifecycle;
+    uint64_t alone_us = turn->host_now - l->since;
+    bool serves_data = l->has_data && l->has_ticked && alone_us >= LIFECYCLE_SERVING_US;
+
+    if (!serves_data && !(is_by_operator && alone_us >= LIFECYCLE_START_US)) {
+        lifecycle_feed(turn, ON_JOIN);
     }
 }
 
