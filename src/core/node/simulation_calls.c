@@ -47,6 +47,20 @@ hearsay_err hearsay_copy_members(struct hearsay_node *node, uint64_t now, const 
     return is_done ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
 }
 
+void hearsay_age_counters(struct hearsay_node *node, uint64_t now, uint32_t incarnation, uint64_t ltime)
+{
+    struct turn *turn = node_begin(node, now);
+    lamport_witness(&node->serf.presence.clock, ltime);
+    lamport_witness(&node->serf.queries.clock, ltime);
+    lamport_witness(&node->serf.events.clock, ltime);
+
+    if (incarnation > node->membership.members.next_incarnation) {
+        node->membership.members.next_incarnation = incarnation - 1;
+        claims_announce_self(&node->membership, turn);
+    }
+    node_end(node);
+}
+
 void hearsay_pool_share_members(struct hearsay_pool *pool)
 {
     pool->shares_members = true;
