@@ -153,6 +153,7 @@ static struct history_sender *find_or_add(struct history *h, struct turn *turn, 
     s->life = life;
     s->next = s->end = 1;
     s->last_at = s->gone_at = host_time(turn, UINT32_MAX);
+    s->succeeded_at = INT64_MIN;
     s->touched_at = host_time(turn, 0);
     s->name_size = (uint8_t)name.size;
     bytes_copy(s->name, name.data, name.size);
@@ -387,7 +388,10 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
     }
     bool is_readable = history_describe(h, turn, e, &past);
     s->is_anchored |= event_start_judge(&h->start, turn, e->sent_at, past.ltime) == FATE_DELIVER;
-    if (is_readable && s->is_anchored && !e->is_spent) {
+    if (is_readable && s->is_anchored && !e->is_spent && e->sent_at < s->succeeded_at) {
+        event.type = HEARSAY_EVENTS_MISSED; /* it would come after an event that its sender sent later */
+        turn->counters->events_lost++;
+    } else if (is_readable && s->is_anchored && !e->is_spent) {
         bytes_copy(name, past.name.data, past.name.size);
         name[past.name.size] = 0;
         *(past.is_large ? &turn->counters->large_events_in : &turn->counters->events_in) += 1;
@@ -405,10 +409,21 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
     return notify(turn, s, event, e->number + 1, e->sent_at);
 }
 
+/* The life that this one continues under the same name, or NULL. The origin of a copied disk has another name, and lives on. */
+static struct history_sender *own_forerunner(const struct history *h, const struct history_sender *s)
+{
+    struct history_sender *former = history_find(h, s->former_life);
+    return former != NULL && bytes_equal(bytes_of_string(former->name), bytes_of_string(s->name)) ? former : NULL;
+}
+
+/* A sender that is killed may have sent more events than its journal holds, so its next life may name too low an end. */
 static bool awaits_former(const struct history *h, const struct turn *turn, const struct history_sender *s)
 {
     const struct history_sender *former = s->next == 1 ? history_find(h, s->former_life) : NULL;
-    return former != NULL && former->next < s->former_end && (s->search.ask_at == 0 || turn->now - s->search.since < FORMER_WAIT_US);
+    if (former == NULL || (s->search.ask_at != 0 && turn->now - s->search.since >= FORMER_WAIT_US)) {
+        return false;
+    }
+    return former->next < s->former_end || (former->next < former->end && former == own_forerunner(h, s));
 }
 
 static void restart_search(struct history_sender *s)
@@ -420,6 +435,11 @@ void history_deliver(struct history *h, struct turn *turn, struct history_sender
 {
     uint32_t at = awaits_former(h, turn, s) ? UINT32_MAX : history_index(s, s->next);
     for (; at < s->first + s->count && s->entries[at]->number == s->next && deliver_one(h, turn, s, s->entries[at]); at++) {
+        struct history_sender *former = s->next == 1 ? own_forerunner(h, s) : NULL;
+        if (former != NULL) {
+            former->succeeded_at = s->entries[at]->sent_at;
+        }
+
         s->next++;
         restart_search(s);
     }

@@ -43,6 +43,7 @@ struct history_sender {
     struct history_entry **entries;       /* by number, from `first` on */
     uint32_t first, count, capacity;
     uint64_t former_life, former_end; /* our number 1 waits for that life's numbers below former_end */
+    int64_t succeeded_at;             /* host time of the next life's first event, once that is delivered */
     bool is_anchored;                 /* we have had one of its messages, so all later ones concern us */
     bool has_successor;               /* a later life of the sender waits for this one */
     bool is_age_restored;             /* last_at may leave out our downtime */
