@@ -10,7 +10,7 @@
 
 struct lifecycle {
     enum phase phase;
-    uint64_t since; /* host time at which the phase began */
+    uint64_t since;  /* host time at which the phase began */
     bool has_ticked; /* the host has loaded the node's data, and runs it */
     bool has_data;   /* while it is alone: it has entries, items or events */
     struct belonging belonging;
