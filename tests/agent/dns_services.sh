@@ -69,6 +69,14 @@ for _ in $(seq 200); do
 done
 [ "$(sort -u "$work/first" | wc -l)" -eq 3 ] || fail "always the same comes first"
 
+# without coordinates, only a local instance is nearer than the others
+service 4 register web --port 8004
+within "the local instance is known" are "$net.1 $net.2 $net.33 $net.4 " web.service.hearsay
+for _ in $(seq 12); do
+    [ "$(dig "@$net.4" -p 8600 +short web.service.hearsay | head -n 1)" = "$net.4" ] || fail "the local instance is not first"
+done
+service 4 deregister web
+
 service 2 maint web
 within "in maintenance it is not named" are "$net.1 $net.33 " web.service.hearsay
 service 2 maint --off web
