@@ -255,8 +255,8 @@ def a_script_of_the_former_run_ends_before_its_successor_starts(stage: Stage) ->
     send(a, ["deploy-3"])
     assert not handled(a)
     (stage.work / "gate").touch()
-    within("all have run", lambda: len(handled(a)) == 4)
-    assert [line[-1] for line in handled(a)] == ["deploy-1", "deploy-1", "deploy-2", "deploy-3"]
+    within("all have run", lambda: names(a, "deploy-3"))
+    assert [line[-1] for line in handled(a)] == ["deploy-1", "deploy-2", "deploy-3"]
 
 
 def damage_to_the_journal_is_reported(stage: Stage) -> None:

@@ -131,7 +131,7 @@ def a_minority_serves_the_instances_that_it_has(stage: Stage) -> None:
 def scripts_finish_while_the_node_answers(stage: Stage) -> None:
     def script(name: str) -> str:
         mark = stage.work / name
-        return f"trap 'touch {mark}.trapped; exit 1' TERM; touch {mark}.began; until [ -e {mark}.go ]; do sleep .1; done; touch {mark}.done"
+        return f"touch {mark}.began; until [ -e {mark}.go ]; do sleep .1; done; touch {mark}.done"
 
     a = host(stage, 1, "key")
     b = host(stage, 2, "key", "--items-dir", str(stage.work / "items"), "--event-handler", "item=" + script("item"),
@@ -143,13 +143,10 @@ def scripts_finish_while_the_node_answers(stage: Stage) -> None:
     b.process.send_signal(signal.SIGTERM)
     within("it is unready", lambda: not b.get("/v1/problems")["ready"])
     a.run("join", b.ip)
-    for name in "item", "member":
+    for name in "item", "member", "user":
         (stage.work / f"{name}.go").touch()
     assert b.process.wait() == 0
-    assert all((stage.work / name).exists() for name in ("item.done", "member.done", "user.trapped"))
-    (stage.work / "user.go").touch()
-    b.start()
-    within("the next start repeats the event", (stage.work / "user.done").exists)
+    assert len(list(stage.work.glob("*.done"))) == 3
 
 
 play([a_host_is_shut_out_although_it_restarts, a_key_in_an_old_configuration_is_not_tried, a_new_key_and_a_reinstalled_seed_lock_nobody_out,

@@ -4,6 +4,7 @@
  */
 #include "agent/handlers/handler.h"
 
+#include "agent/handlers/survivors.h"
 #include "agent/log/log.h"
 #include "core/base/bytes.h"
 
@@ -89,6 +90,7 @@ static void take_over(struct handler **old, struct handler **fresh)
     *fresh = kept;
     if (kept->reader != r->reader) {
         event_journal_rename(r->h->journal, kept->reader, r->reader);
+        survivors_drop_claim(kept);
     }
     kept->next = r->next, kept->line = r->line, kept->script = r->script, kept->filter = r->filter, kept->reader = r->reader;
     r->line = before.line, r->filter = before.filter;

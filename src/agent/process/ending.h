@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * The one order in which the agent ends, for a restart, a leave or a failure:
- *  1. It becomes unready. The node still answers, and a leave runs alongside the next two steps.
- *  2. Waiting handlers run and scripts finish, for up to 10 s.
- *  3. Scripts that still run get SIGTERM, and 2 s for their traps.
- *  4. AGENT_STOPPING: the parts save and close, and the node last.
+ * The one order in which the agent ends, for a restart, a leave or a failure. With the default settings it fits into the 10 s that Docker
+ * allows:
+ *  1. It becomes unready and saves its files. The node still answers, and a leave runs alongside the next two steps.
+ *  2. Waiting handlers run and scripts finish, for up to 7 s. The agent does not wait for a script that has asked for the stop.
+ *  3. Scripts that still run go on by themselves. If they cannot outlive the agent, they get SIGTERM and 1.5 s for their traps.
+ *  4. AGENT_STOPPING: the parts save and close, and the node last. Only then does a client hear that its leave is over.
  */
 #ifndef HEARSAY_AGENT_PROCESS_ENDING_H
 #define HEARSAY_AGENT_PROCESS_ENDING_H
@@ -16,9 +17,13 @@ struct ending {
     struct dispatch *dispatch;
     uint64_t leave_limit_ms; /* the longest that a leave may take */
     uint64_t not_before_ms;  /* on the loop's clock */
+    bool is_leave_over;
 };
 
-/* Call it after all parts have subscribed, since they still need the node. */
+uint64_t ending_leave_limit_ms(const struct hearsay_options *node);
+/* Call it after all parts have subscribed, since they still need the node, and after libuv handles the signals. */
 void ending_open(struct ending *e);
+/* SIGINT or SIGTERM begins the end. */
+void ending_on_signal(struct ending *e);
 
 #endif
