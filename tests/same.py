@@ -53,7 +53,8 @@ def of_stored(build: Path, path: Path) -> Digests:
 
 
 def of_scenarios(build: Path) -> Digests:
-    found = re.findall(r'^(.*?) ([0-9a-f]{16}.*)$', output_of(build, 'tests/sim/digests', '1'), re.MULTILINE)
+    """Leaves out what depends on the sizes of structs: the figures of memory, and the searches in which allocations fail."""
+    found = re.findall(r'^((?:cluster|spread) .*?) ([0-9a-f]{16})', output_of(build, 'tests/sim/digests', '1'), re.MULTILINE)
     return {f"build/tests/sim/digests 1 | grep '^{name} '": digest for name, digest in found}
 
 
@@ -99,9 +100,10 @@ def main() -> int:
         sys.exit(f'same: {rev} is older than this command, and computes its digests otherwise. Use ./dev compare for it')
 
     KEPT.mkdir(exist_ok=True)
-    now, before = measure(BUILD), measure_commit(commit)
+    now = measure(BUILD)
     if is_clean:
         (KEPT / f'{git("rev-parse", "HEAD")}.json').write_text(json.dumps(now))
+    before = measure_commit(commit)
 
     differing = [command for command in now if before.get(command, now[command]) != now[command]]
     gone = [command for command in before if command not in now]
