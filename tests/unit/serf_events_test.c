@@ -102,8 +102,8 @@ static void a_slot_taken_over_by_a_later_time_forgets_the_earlier(void **state)
     begin(p);
     assert_true(hear(p, 3, "deploy", ""));
     assert_true(hear(p, 3 + 512, "deploy", "")); /* the same slot */
-    assert_int_equal(events.slots[3].ltime, 515);
-    assert_int_equal(events.slots[3].count, 1);
+    assert_int_equal(events.ring.slots[3].ltime, 515);
+    assert_int_equal(events.ring.slots[3].count, 1);
     events_deinit(&events, &p->memory);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * User events: sent, told on, delivered once. Those of hearsay nodes have numbers, and history.h delivers them. Those of Serf and of
- * earlier releases have none. A ring of the last event_buffer Lamport times recognises their duplicates, and hands all events to such
+ * earlier releases have none. The ring of event_ring.h recognises their duplicates, and hands all events to such
  * members with push/pull. Their states drop the numbers, so an event that is new in a state is in doubt: it waits until its numbered copy
  * would have come. Reference: serf serf.go (handleUserEvent).
  */
@@ -9,16 +9,11 @@
 #define HEARSAY_SERF_EVENTS_H
 
 #include "core/serf/event_flow.h"
+#include "core/serf/event_ring.h"
 #include "core/serf/lamport.h"
 #include "core/wire/serf_message.h"
 #include "core/serf/history.h"
 #include <hearsay/hearsay.h>
-
-struct event_slot {
-    uint64_t ltime;
-    struct buffer events; /* a head (events.c), name, payload; repeated */
-    uint32_t count;
-};
 
 /* How an event came to us. */
 struct event_source {
@@ -38,8 +33,7 @@ struct events {
     struct lamport clock;
     struct history *history;
     uint64_t full_at;         /* the bucket of event_bytes_per_second */
-    struct event_slot *slots; /* event_buffer of them; NULL until the first event */
-    uint32_t slot_count;
+    struct event_ring ring;
     struct event_flow flow;   /* what is told on */
     struct own_event *waiting, *last_waiting; /* of ours, the oldest first: they get their times when they leave */
     uint32_t waiting_count;
@@ -81,8 +75,6 @@ static inline uint32_t events_waiting(const struct events *e)
 {
     return e->flow.count - e->flow.queries + e->waiting_count;
 }
-/* Walks the events of a slot; start with *offset = 0. */
-bool events_next_in_slot(const struct event_slot *slot, size_t *offset, struct serf_user_event *event);
 /* Walks all that are remembered, the oldest Lamport time first, with how they came; start with *position = 0. */
 bool events_next(const struct events *e, uint64_t *position, struct hearsay_hearing *hearing);
 /* An event came in a packet or over a stream. message: as it came, without its first byte. A new one is told on. */
