@@ -4,8 +4,7 @@
  */
 #include "fuzz.h"
 
-#include "core/wire/message.h"
-#include "core/wire/packet.h"
+#include "core/wire/part.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -27,9 +26,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     FUZZ_CHECK(fault == ENVELOPE_OK || packet.count == 0);
     size_t total = 2;
     for (unsigned i = 0; i < packet.count; i++) {
-        struct message message;
+        struct part part;
         FUZZ_CHECK(packet.parts[i].size > 0);
-        (void)message_decode(packet.parts[i], &message);
+        part_decode(&part, &packet, i, size % 2 == 0);
+        FUZZ_CHECK(part.kind <= PART_UNKNOWN && (part.kind == PART_MARK) == part_is_mark(part.bytes));
+        FUZZ_CHECK(part.kind > PART_USER || part.message.type == part.bytes.data[0]);
+        FUZZ_CHECK(packet.count == 1 || (part.kind != PART_DIRECT && part.kind != PART_LONE_USER));
         total += 2 + packet.parts[i].size;
     }
     if (packet.count > 0 && total <= UINT16_MAX && !e.skip_label_check) {

@@ -40,8 +40,8 @@ static void wait_ms(struct parts *p, unsigned ms, bool controls_answer)
                 final_probe_on_timer(&p->detector, &p->turn, due->number);
             }
         }
-        for (uint32_t i = 0; controls_answer && i < p->detector.isolation.asked; i++) {
-            (void)isolation_on_ack(&p->detector, &p->turn, p->detector.isolation.first_sequence + i);
+        for (uint32_t i = 0; controls_answer && i < p->detector.isolation.controls.count; i++) {
+            (void)isolation_on_ack(&p->detector, &p->turn, p->detector.isolation.controls.first_sequence + i);
         }
         if (waited % 1000 == 0) {
             isolation_on_round(&p->detector, &p->turn);
@@ -128,7 +128,7 @@ static void whom_nobody_answers_keeps_its_verdict_back_but_not_for_ever(void **s
     suspected_by_three(p);
     wait_ms(p, 13000, false);
     assert_int_equal(parts_member(p, "m1")->state, SUSPECT);
-    assert_true(p->detector.isolation.since != 0);
+    assert_true(isolation_holds(&p->detector.isolation));
     wait_ms(p, 7000, false);
     assert_int_equal(parts_member(p, "m1")->state, DEAD);
 }
@@ -151,9 +151,9 @@ static void whoever_hears_again_decides_again(void **state)
     struct parts *p = *state;
     suspected_by_three(p);
     wait_ms(p, 10000, false);
-    assert_true(p->detector.isolation.since != 0);
+    assert_true(isolation_holds(&p->detector.isolation));
     wait_ms(p, 2000, true);
-    assert_true(p->detector.isolation.since == 0);
+    assert_true(!isolation_holds(&p->detector.isolation));
     assert_int_equal(parts_member(p, "m1")->state, DEAD);
 }
 

@@ -7,23 +7,40 @@
 #ifndef HEARSAY_DETECTOR_ISOLATION_H
 #define HEARSAY_DETECTOR_ISOLATION_H
 
+#include "core/detector/own_link.h"
 #include "core/turn/turn.h"
 
 struct detector;
 
-struct isolation {
-    uint64_t asked_at, heard_at; /* when the last controls were pinged, and the last of whom enough answered */
-    uint64_t since;              /* isolated since; 0 = it is not */
-    uint64_t over_at;            /* the last isolation ended then; who was pinged before may never have heard it */
-    uint32_t first_sequence;     /* of the last controls */
-    uint64_t ending_until;       /* processes are ending: controls are dialled too, and a refusal is an answer */
-    uint16_t refused;            /* which of the controls refused (bits) */
-    uint16_t answered;           /* which of them (bits) */
-    uint8_t asked;               /* how many they were */
-    uint8_t misses;              /* rounds of controls in a row that stayed without enough answers */
-    bool is_brief;               /* the last controls were a few unsuspected members */
-    bool is_alone;               /* the last of those rounds had none at all */
+/* One round of pings. */
+struct controls {
+    uint64_t asked_at;
+    uint32_t first_sequence;
+    uint16_t answered, refused; /* a bit for each control */
+    uint8_t count;
+    bool is_brief; /* they are a few unsuspected members */
 };
+
+struct isolation {
+    enum own_link link;
+    struct controls controls; /* the last round */
+    bool was_unanswered;      /* the last round that missed had no answer at all */
+    uint64_t heard_at;        /* when the last round began that enough answered */
+    uint64_t began_at;        /* of the present isolation */
+    uint64_t ended_at;        /* of the last one; a member that was pinged before may never have heard it */
+    uint64_t ending_until;    /* processes are ending: controls are dialled too, and a refusal is an answer */
+};
+
+static inline bool isolation_holds(const struct isolation *isolation)
+{
+    return own_link_is_isolated(isolation->link);
+}
+
+/* The last moment at which this node was isolated; 0 = it never was. */
+static inline uint64_t isolation_last_at(const struct isolation *isolation, const struct turn *turn)
+{
+    return isolation_holds(isolation) ? turn->now : isolation->ended_at;
+}
 
 /* Pings some controls, unless that happened just now. except: a slot that is no control, or MEMBERS_NONE. */
 void isolation_ask(struct detector *d, struct turn *turn, uint32_t except);

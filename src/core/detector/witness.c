@@ -31,7 +31,7 @@ void witness_on_change(struct detector *d, struct turn *turn, uint32_t slot, enu
         survey_begin(d, turn, slot);
     } else if (change == MEMBERS_DIED) {
         tunnels_reset(d, turn, slot);
-        if (member->status == MEMBERS_STATUS_FAILED && d->isolation.since == 0) {
+        if (member->status == MEMBERS_STATUS_FAILED && !isolation_holds(&d->isolation)) {
             troubles_on_failure(d, turn, slot);
         }
     }

@@ -46,7 +46,7 @@ static inline void lifecycle_on_one_off_join(const struct turn *turn, bool is_by
 /* The node believes nothing that it hears, and exchanges no data. */
 static inline bool lifecycle_is_closed(const struct lifecycle *l)
 {
-    return belonging_is_on_trial(&l->belonging) || l->phase == PHASE_EVICTED;
+    return belonging_is_on_trial(&l->belonging) || phase_is_silent(l->phase);
 }
 
 #endif

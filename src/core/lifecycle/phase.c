@@ -27,16 +27,19 @@ static const struct {
     unsigned allowed;
     hearsay_err refusal;
     const char *why_unready;
+    bool is_silent;
 } phase_rows[PHASE_COUNT] = {
-    [PHASE_ALONE] = {HEARSAY_STATE_ALONE, MAY_WORK | MAY(DENY) | MAY(SERVE), HEARSAY_OK, NULL},
-    [PHASE_JOINING] = {HEARSAY_STATE_JOINING, MAY_WORK, HEARSAY_ERR_JOINING, "this node has met no other member yet"},
-    [PHASE_DISPLACED] = {HEARSAY_STATE_JOINING, MAY_WORK, HEARSAY_ERR_JOINING, "the cluster has this node's name at another address"},
-    [PHASE_MEMBER] = {HEARSAY_STATE_MEMBER, MAY_WORK | MAY(DENY) | MAY(SERVE), HEARSAY_OK, NULL},
+    [PHASE_ALONE] = {HEARSAY_STATE_ALONE, MAY_WORK | MAY(DENY) | MAY(SERVE), HEARSAY_OK, NULL, false},
+    [PHASE_JOINING] = {HEARSAY_STATE_JOINING, MAY_WORK, HEARSAY_ERR_JOINING, "this node has met no other member yet", false},
+    [PHASE_DISPLACED] = {HEARSAY_STATE_JOINING, MAY_WORK, HEARSAY_ERR_JOINING, "the cluster has this node's name at another address",
+                         false},
+    [PHASE_MEMBER] = {HEARSAY_STATE_MEMBER, MAY_WORK | MAY(DENY) | MAY(SERVE), HEARSAY_OK, NULL, false},
     [PHASE_REFUSED] = {HEARSAY_STATE_REFUSED, MAY(READ) | MAY(ANNOUNCE), HEARSAY_ERR_OTHER_CLUSTER,
-                       "this node's data is from another cluster"},
-    [PHASE_LEAVING] = {HEARSAY_STATE_LEAVING, MAY(READ) | MAY(ROUTE) | MAY(DENY) | MAY(SEND), HEARSAY_ERR_LEFT, "leaving the cluster"},
-    [PHASE_EVICTING] = {HEARSAY_STATE_LEAVING, 0, HEARSAY_ERR_LEFT, "this node was evicted"},
-    [PHASE_EVICTED] = {HEARSAY_STATE_EVICTED, 0, HEARSAY_ERR_LEFT, "this node was evicted"},
+                       "this node's data is from another cluster", false},
+    [PHASE_LEAVING] = {HEARSAY_STATE_LEAVING, MAY(READ) | MAY(ROUTE) | MAY(DENY) | MAY(SEND), HEARSAY_ERR_LEFT, "leaving the cluster",
+                       false},
+    [PHASE_EVICTING] = {HEARSAY_STATE_LEAVING, 0, HEARSAY_ERR_LEFT, "this node was evicted", false},
+    [PHASE_EVICTED] = {HEARSAY_STATE_EVICTED, 0, HEARSAY_ERR_LEFT, "this node was evicted", true},
 };
 
 enum phase phase_after(enum phase phase, enum phase_input input)
@@ -47,6 +50,11 @@ enum phase phase_after(enum phase phase, enum phase_input input)
 hearsay_err phase_check(enum phase phase, enum hearsay_action action)
 {
     return (phase_rows[phase].allowed >> action & 1) != 0 ? HEARSAY_OK : phase_rows[phase].refusal;
+}
+
+bool phase_is_silent(enum phase phase)
+{
+    return phase_rows[phase].is_silent;
 }
 
 enum hearsay_state phase_state(enum phase phase)

@@ -36,6 +36,8 @@ enum phase_input {
 
 enum phase phase_after(enum phase phase, enum phase_input input);
 hearsay_err phase_check(enum phase phase, enum hearsay_action action);
+/* Does a node in this phase neither send datagrams nor talk on streams? */
+bool phase_is_silent(enum phase phase);
 enum hearsay_state phase_state(enum phase phase);
 /* NULL if a node in this phase can be ready. */
 const char *phase_why_unready(enum phase phase);

@@ -7,10 +7,9 @@
 
 #include "core/wire/message.h"
 #include "core/wire/msgpack.h"
+#include "core/wire/part.h"
 
 #define SEAL_BYTES 4
-
-static const uint8_t opening[] = {MESSAGE_SUSPECT, 0x81, 0xa2, 'T', 'o'};
 
 static void put_seal(uint8_t out[SEAL_BYTES], struct hearsay_bytes meant, const struct hearsay_address *speaker)
 {
@@ -26,7 +25,7 @@ struct hearsay_bytes recipient_encode(struct hearsay_bytes meant, struct hearsay
     struct writer w = writer_of(room, RECIPIENT_BYTES_MAX);
     put_seal(value, meant, address);
     memcpy(value + SEAL_BYTES, speaker.data, speaker.size);
-    writer_put(&w, opening, sizeof opening);
+    writer_put(&w, PART_MARK_OPENING, sizeof PART_MARK_OPENING);
     msgpack_put_raw(&w, bytes_of(value, SEAL_BYTES + speaker.size));
     return writer_bytes(&w);
 }
@@ -36,11 +35,6 @@ struct hearsay_bytes recipient_write(const struct membership *b, uint32_t slot, 
     const struct members *m = &b->members;
     return recipient_encode(pool_name(members_at(m, slot)->identity), pool_name(members_at(m, m->self)->identity),
                             members_address(m, m->self), room);
-}
-
-bool recipient_is(struct hearsay_bytes message)
-{
-    return message.size > sizeof opening && bytes_same(message.data, opening, sizeof opening);
 }
 
 bool recipient_is_alone(const struct membership *b)
@@ -76,7 +70,7 @@ enum recipient_speaker recipient_read(const struct membership *b, struct hearsay
 {
     const struct members *m = &b->members;
     struct hearsay_bytes self = pool_name(members_at(m, m->self)->identity);
-    struct reader r = reader_of(bytes_of(mark.data + sizeof opening, mark.size - sizeof opening));
+    struct reader r = reader_of(bytes_of(mark.data + sizeof PART_MARK_OPENING, mark.size - sizeof PART_MARK_OPENING));
     struct hearsay_bytes value = msgpack_get_raw(&r);
     uint8_t seal[SEAL_BYTES];
     if (r.is_bad || value.size <= SEAL_BYTES) {

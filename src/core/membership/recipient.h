@@ -26,9 +26,8 @@ struct hearsay_bytes recipient_encode(struct hearsay_bytes meant, struct hearsay
                                       uint8_t room[RECIPIENT_BYTES_MAX]);
 /* The mark for packets to the member in slot. */
 struct hearsay_bytes recipient_write(const struct membership *b, uint32_t slot, uint8_t room[RECIPIENT_BYTES_MAX]);
-/* Is this message a mark? Then read says who speaks to us. Who is alone knows nobody, and listens to everybody who means it: the place that
+/* Says who speaks to us in this mark (part_is_mark). Who is alone knows nobody, and listens to everybody who means it: the place that
  * the packet came from is then taken for the speaker's. */
-bool recipient_is(struct hearsay_bytes message);
 enum recipient_speaker recipient_read(const struct membership *b, struct hearsay_bytes mark, const struct hearsay_address *from,
                                       uint32_t *slot);
 /* The same of who says in a ping to have this name and address. */

@@ -96,8 +96,8 @@ void streams_on_connected(struct streams *s, struct turn *turn, uint32_t id)
     if (c == NULL || c->stage != STAGE_CONNECTING) {
         return;
     }
-    if (turn->lifecycle->phase == PHASE_EVICTED || !turn_allows(turn, &c->address)) {
-        failed(s, turn, c, turn->lifecycle->phase == PHASE_EVICTED ? BELONGING_EVICTED : BELONGING_NETWORK);
+    if (phase_is_silent(turn->lifecycle->phase) || !turn_allows(turn, &c->address)) {
+        failed(s, turn, c, phase_is_silent(turn->lifecycle->phase) ? BELONGING_EVICTED : BELONGING_NETWORK);
         return;
     }
     c->stage = STAGE_TALKING;
@@ -158,7 +158,7 @@ static void hear_bytes(struct streams *s, struct turn *turn, uint32_t id, struct
     if (c == NULL || c->stage != STAGE_TALKING) {
         return;
     }
-    if (turn->lifecycle->phase == PHASE_EVICTED && c->has_frames) {
+    if (phase_is_silent(turn->lifecycle->phase) && c->has_frames) {
         failed(s, turn, c, BELONGING_EVICTED);
         return;
     }

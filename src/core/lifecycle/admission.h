@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Decides what a node accepts from a datagram. Addresses are reused, so a datagram may come from another cluster, or be meant for the
+ * former owner of our address. To believe its rumours would merge two clusters. detector/arrival.h gathers the facts for this table.
+ */
+#ifndef HEARSAY_LIFECYCLE_ADMISSION_H
+#define HEARSAY_LIFECYCLE_ADMISSION_H
+
+#include "core/lifecycle/phase.h"
+
+/* Who speaks, as far as the message tells. */
+enum admission_sender {
+    SENDER_NAMELESS,   /* the message names nobody, as an inspector's ping does */
+    SENDER_MEMBER,     /* a member at its address; without extensions, anybody who has a name */
+    SENDER_UNKNOWN,    /* perhaps a newcomer */
+    SENDER_FOREIGN,    /* the member of this name lives elsewhere, or the sender does not mean us */
+    SENDER_ACQUAINTED, /* one of the last two, but it knows the life of this process: we have only missed its join or its move */
+    SENDERS
+};
+
+enum admission_message {
+    ADMIT_PING,
+    ADMIT_ACCUSING_PING, /* it comes with a suspicion of this node */
+    ADMIT_INDIRECT_PING,
+    ADMIT_MARK,
+    ADMIT_OTHER, /* it does not say who sends it; a ping or a mark before it has done that */
+    ADMIT_MESSAGES
+};
+
+enum admission {
+    ADMISSION_DROP,   /* the node drops this part and the rest of the datagram */
+    ADMISSION_SKIP,   /* it drops only this part */
+    ADMISSION_ANSWER, /* it answers this part, and drops the rest */
+    ADMISSION_ACCEPT
+};
+
+enum admission admission_of(enum phase phase, bool is_on_trial, enum admission_sender sender, enum admission_message message);
+
+#endif
