@@ -9,8 +9,10 @@
 #include "core/wire/frames.h"
 #include "core/wire/lzw.h"
 #include "core/wire/msgpack.h"
+#include "core/wire/snappy.h"
 
 enum { NONCE = 12, TAG = 16, HEAD = 1 + NONCE, BLOCK = 16 };
+enum { ALGORITHM_LZW, ALGORITHM_SNAPPY };
 
 size_t envelope_overhead(const struct envelope *e)
 {
@@ -179,10 +181,16 @@ enum envelope_fault envelope_decompress(struct hearsay_bytes in, size_t limit, s
     struct reader r = reader_of(in);
     struct hearsay_bytes compressed = {NULL, 0};
     uint8_t algorithm = 0;
-    if (!FIELDS_READ(&r, INTO("Algo", &algorithm), INTO("Buf", &compressed)) || algorithm != 0) {
+    if (!FIELDS_READ(&r, INTO("Algo", &algorithm), INTO("Buf", &compressed)) || algorithm > ALGORITHM_SNAPPY) {
         return ENVELOPE_LZW;
     }
     size_t before = out->size;
+    if (algorithm == ALGORITHM_SNAPPY) {
+        if (snappy_decompress(compressed, limit, out) == SNAPPY_NO_MEMORY) {
+            return ENVELOPE_NO_MEMORY;
+        }
+        return out->size > before ? ENVELOPE_OK : ENVELOPE_LZW;
+    }
     switch (lzw_decompress(compressed, limit, out)) {
     case LZW_OK:
         return out->size > before ? ENVELOPE_OK : ENVELOPE_LZW;
