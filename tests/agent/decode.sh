@@ -72,7 +72,7 @@ tcp() { printf '\001\000\000\000\002\000\000\000\042\000\000\000\042\000\000\000
 { pcap; udp; tcp; } >"$work/pcap"
 decodes 0 '^[0-9:]+\.000002  127\.0\.0\.1:7946 > 127\.0\.0\.2:7946: 18 bytes$' "$work/pcap"
 grep -q '^1 datagram, 0 unreadable; skipped: 1 of TCP' "$work/out" || fail "$(cat "$work/out")"
-decodes 0 '^0 datagrams' --port 9 "$work/pcap"
+decodes 1 'no gossip was found on this port' --port 9 "$work/pcap"
 head -c 70 "$work/pcap" | decodes 1 'cut short or damaged at offset 24'
 head -c 20 "$work/pcap" | decodes 1 'ends within its header, at offset 20'
 { head -c 20 "$work/pcap"; printf '\377\000\000\000'; udp; } | decodes 1 'link type 255 are not supported'
@@ -113,5 +113,5 @@ printf '# a comment\n\nff\nzz\n' | decodes 1 'line 4 is not hex'
 echo ff | decodes 1 'unknown +type_not_understood=255'
 decodes 1 'cannot read .*/none' "$work/none"
 decodes 2 'it must be from 1 to 65535' --port 0 "$work/pcap"
-: | decodes 0 '^0 datagrams'
+: | decodes 1 'no gossip was found'
 [ ! -e "$work/failed" ]

@@ -6,6 +6,7 @@
 
 #include "cli/decode/capture.h"
 #include "cli/decode/dump.h"
+#include "cli/decode/flows.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -23,6 +24,14 @@ static void touch(void *context, const struct frame_datagram *datagram)
     FUZZ_CHECK(datagram->from.size == datagram->to.size);
 }
 
+static struct flows flows;
+
+static void take_segment(void *context, const struct frame_segment *segment)
+{
+    (void)context;
+    flows_take(&flows, segment);
+}
+
 static bool ends_with_zero(void *context, struct hearsay_bytes datagram)
 {
     (void)context;
@@ -35,12 +44,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t count = 0;
     char path[64], error[300] = "";
     struct source source;
-    struct frame_sink sink = {.show = touch, .context = &count, .is_whole = ends_with_zero};
+    struct frame_sink sink = {.show = touch, .context = &count, .is_whole = ends_with_zero, .take_segment = take_segment};
+    flows.sink = &sink;
     file = file < 0 ? memfd_create("capture", MFD_CLOEXEC) : file;
     FUZZ_CHECK(file >= 0 && ftruncate(file, 0) == 0 && pwrite(file, data, size, 0) == (ssize_t)size);
     snprintf(path, sizeof path, "/proc/self/fd/%d", file);
     FUZZ_CHECK(source_open(&source, path, error, sizeof error));
     bool is_fine = (capture_is(&source) ? capture_read : dump_read)(&source, &sink, error, sizeof error);
+    flows_finish(&flows);
     FUZZ_CHECK(is_fine || (error[0] != '\0' && strchr(error, '\n') == NULL));
     FUZZ_CHECK(count <= size);
     source_close(&source);

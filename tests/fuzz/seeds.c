@@ -303,6 +303,7 @@ int main(int argc, char **argv)
     seed_choices("event_ledger");
     seeds_own();
     seeds_dns();
+    seeds_products();
     seeds_sets();
     seeds_items();
     seeds_store_message();

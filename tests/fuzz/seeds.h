@@ -17,6 +17,7 @@ void seed_stop(const char *what, const char *why);
 
 void seeds_own(void);
 void seeds_dns(void);
+void seeds_products(void);
 void seeds_sets(void);
 void seeds_items(void);
 void seeds_store_message(void);

@@ -233,10 +233,10 @@ part_alertmanager() {
     must page inspect
     cut_off alertmanager-2 alertmanager-0 alertmanager-1
     within 'they forget each other' has_forgotten
-    within 'doctor sees the cut' says 'A partition separates alertmanager-2 from the others' page doctor
+    within 'doctor sees the cut' says 'split brain, 2 views: .*alertmanager-2' page doctor
     said "alertmanager-2 is at $(address alertmanager-2):9094," || fail 'no address'
     said 'alertmanager-2.alertmanager-operated.gossip.svc.cluster.local, with the ID' || fail 'no DNS name'
-    { said ': 1 finding' && said 'next: Repair the network'; } || fail 'wrong advice'
+    { said ': 1 finding' && said 'next: Run .hearsay inspect'; } || fail 'wrong advice'
     mend
     within 'the cut heals' says '^3 of 3 .* they agree' doctor_on_node
     must kubectl delete -f tests/kubernetes/alertmanager.yaml

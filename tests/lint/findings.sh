@@ -12,9 +12,11 @@ complain() {
 }
 
 # kinds are the first words in quotes that follow a severity, two of them where it depends
-kinds=$(cat src/cli/doctor/diagnosis_*.c | tr '\n' ' ' | grep -oE 'FINDING_[A-Z]+( : FINDING_[A-Z]+)?,[^"]*"[a-z-]+"( : "[a-z-]+")?' | grep -oE '"[a-z-]+"' | tr -d '"' | sort -u)
+found=$(cat src/cli/doctor/diagnosis_*.c | tr '\n' ' ' | grep -oE 'FINDING_[A-Z]+( : FINDING_[A-Z]+)?,[^"]*"[a-z-]+"( : "[a-z-]+")?')
+kinds=$(echo "$found" | grep -oE '"[a-z-]+"' | tr -d '"' | sort -u)
 calls=$(cat src/cli/doctor/diagnosis_*.c | grep -oE 'findings_(add|observe)\(' | wc -l)
-[ "$(echo "$kinds" | wc -l)" -ge "$calls" ] || complain "of $calls findings in the source only these could be read: $(echo "$kinds" | tr "\n" " ")"
+# One call passes on the problems that agents report.
+[ "$(echo "$found" | wc -l)" -ge "$((calls - 1))" ] || complain "of $calls findings in the source only these could be read: $(echo "$kinds" | tr "\n" " ")"
 expected=$(grep -ohE '^ *(within "[^"]*" )?(finds|notes|shows) [a-z-]+ ' tests/interop/*.sh | sed 's/ $//; s/.* //' | sort -u)
 for kind in $kinds; do
     [ "$kind" = cut ] && continue # takes more than 50,000 members

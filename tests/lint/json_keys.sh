@@ -23,6 +23,7 @@ exceptions() {
 src/agent/config/config_json.c      a service definition from the configuration
 src/agent/services/own.c            a service definition from a client
 src/agent/web/timeline_earlier.c    events from another agent
+src/cli/doctor/doctor.c             the incidents, with their remedies in another product's words
 src/cli/info.c                      the agent's figures, whatever their names
 src/cli/kv/facts.c                  the agent's answers about the store, whatever their keys
 src/cli/overview.c                  the agent's lists of problems and of silent members

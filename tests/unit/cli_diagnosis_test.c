@@ -328,7 +328,7 @@ static void mixes_of_products_and_lack_of_keys_are_told(void **state)
     judge();
     expect_kinds("personality");
     PICTURE("AA", "AA"); /* a Consul is a Serf */
-    c.observations[1].product.kind = PRODUCT_CONSUL;
+    c.observations[1].product = (struct product){.kind = PRODUCT_CONSUL, .servers = 1};
     judge();
     expect_kinds("");
     PICTURE("AA", "AA");
@@ -347,6 +347,69 @@ static void mixes_of_products_and_lack_of_keys_are_told(void **state)
     judge();
     assert_int_equal(findings_serious(&f), 0);
     expect_kinds("unencrypted");
+}
+
+static void one_side_that_remembers_is_no_proof_of_a_partition(void **state)
+{
+    (void)state;
+    PICTURE("AAF", "AAF", "..A");
+    assert_true(advises("`serf join ADDRESS`"));
+    assert_non_null(strstr(f.at[0].sentence, "has not joined since its start"));
+    assert_int_equal(f.at[0].incident, -1);
+    expect_kinds("split-brain");
+}
+
+static void two_clocks_need_a_third_to_decide(void **state)
+{
+    (void)state;
+    for (int wrong = -7000; wrong <= 7000; wrong += 14000) {
+        PICTURE("AA", "AA");
+        c.looks[1].inspection.clock_ahead_ms = wrong;
+        judge();
+        assert_non_null(strstr(f.at[0].sentence, "the clock of n1 is 7.0 s"));
+        expect_kinds("clock-skew");
+    }
+    PICTURE("AA", "AA");
+    c.looks[1].inspection.clock_ahead_ms = 7000;
+    c.observations[0].is_local = true;
+    judge();
+    assert_non_null(strstr(f.at[0].sentence, "7.0 s apart, and no majority"));
+    expect_kinds("clock-skew");
+}
+
+static void a_late_member_is_slow_and_not_blocked(void **state)
+{
+    (void)state;
+    PICTURE("AA", "AA");
+    c.looks[1].inspection.acks = 0;
+    c.looks[1].inspection.connect_us = 1500000;
+    c.looks[1].inspection.sync_us = 3000000;
+    judge();
+    assert_non_null(strstr(f.at[0].sentence, "points to the link"));
+    expect_kinds("slow");
+}
+
+static void translates(enum product_kind product, const char *ours, const char *theirs)
+{
+    char *got = dialect_translate(product, ours);
+    assert_string_equal(got, theirs);
+    free(got);
+}
+
+static void remedies_have_the_commands_of_the_product(void **state)
+{
+    (void)state;
+    const char *remedy = "Start the agent. Ask `hearsay why n1`. If it is gone, run `hearsay force-leave 'a. --advertise'`.";
+    translates(DIALECT_HEARSAY, remedy, remedy);
+    translates(PRODUCT_NOMAD, remedy, "Start the agent. If it is gone, run `nomad server force-leave 'a. --advertise'`.");
+    translates(PRODUCT_DSKIT, remedy, "Start the process. If it is gone for good, press Forget on the product's ring page.");
+    for (enum cause cause = 0; cause < CAUSES; cause++) {
+        char *theirs = dialect_translate(PRODUCT_ALERTMANAGER, causes[cause].remedy);
+        assert_null(strstr(theirs, "force-leave"));
+        assert_null(strstr(theirs, "hearsay status"));
+        assert_int_equal(theirs[0] == '\0', causes[cause].remedy[0] == '\0');
+        free(theirs);
+    }
 }
 
 static void who_names_too_many_is_not_believed_to_the_end(void **state)
@@ -414,6 +477,10 @@ int main(void)
         cmocka_unit_test(a_reused_address_matters_while_the_old_name_is_believed),
         cmocka_unit_test(clocks_are_held_against_the_middle_of_them),
         cmocka_unit_test(mixes_of_products_and_lack_of_keys_are_told),
+        cmocka_unit_test(one_side_that_remembers_is_no_proof_of_a_partition),
+        cmocka_unit_test(two_clocks_need_a_third_to_decide),
+        cmocka_unit_test(a_late_member_is_slow_and_not_blocked),
+        cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),
         cmocka_unit_test(long_lists_are_cut),

@@ -6,8 +6,11 @@
 #include "cli/command.h"
 #include "cli/decode/capture.h"
 #include "cli/decode/dump.h"
+#include "cli/decode/flows.h"
+#include "cli/doctor/dskit.h"
 #include "cli/doctor/look.h"
 #include "cli/plain.h"
+#include "core/base/bytes.h"
 
 #include <hearsay/hearsay_uv.h>
 #include <stdio.h>
@@ -25,6 +28,10 @@ struct decoding {
     bool is_json;
     unsigned shown, faults;
     struct text messages; /* of the datagram at hand: lines, or the items of a JSON list */
+    bool is_dskit;        /* the datagram at hand */
+    struct hearsay_bytes ring; /* the key of the update at hand */
+    bool is_ring_broken;
+    struct flows flows;
 };
 
 static void print_field(const struct hearsay_field *f, struct text *out)
@@ -79,9 +86,8 @@ static void add_field(const struct hearsay_field *f, struct text *json)
     free(plain);
 }
 
-static void on_message(void *context, const struct hearsay_dissection *message)
+static void put_message(struct decoding *d, const struct hearsay_dissection *message)
 {
-    struct decoding *d = context;
     if (d->is_json) {
         json_next(&d->messages, "");
         json_open(&d->messages, FIELDS(field_str("type", message->type)));
@@ -92,6 +98,41 @@ static void on_message(void *context, const struct hearsay_dissection *message)
         (d->is_json ? add_field : print_field)(&message->fields[i], &d->messages);
     }
     text_puts(&d->messages, d->is_json ? "}" : "\n");
+}
+
+static void on_instance(void *context, const struct dskit_instance *instance)
+{
+    struct decoding *d = context;
+    put_message(d, &(struct hearsay_dissection){"ring-instance",
+                                                {{"ring", HEARSAY_FIELD_TEXT, .bytes = d->ring},
+                                                 {"name", HEARSAY_FIELD_TEXT, .bytes = bytes_of_string(instance->name)},
+                                                 {"address", HEARSAY_FIELD_TEXT, .bytes = bytes_of_string(instance->address)},
+                                                 {"state", HEARSAY_FIELD_TEXT, .bytes = bytes_of_string(dskit_state_text(instance->state))},
+                                                 {"zone", HEARSAY_FIELD_TEXT, .bytes = bytes_of_string(instance->zone)},
+                                                 {"heartbeat", HEARSAY_FIELD_NUMBER, .number = (uint64_t)instance->heartbeat_s},
+                                                 {"tokens", HEARSAY_FIELD_NUMBER, .number = instance->tokens}},
+                                                7});
+}
+
+/* dskit's own messages are updates of one key. */
+static void on_message(void *context, const struct hearsay_dissection *message)
+{
+    struct decoding *d = context;
+    struct dskit_pair pair;
+    if (!d->is_dskit || strcmp(message->type, "user") != 0 || !dskit_read_pair(message->fields[0].bytes, &pair)) {
+        put_message(d, message);
+        return;
+    }
+    put_message(d, &(struct hearsay_dissection){"dskit-update",
+                                                {{"key", HEARSAY_FIELD_TEXT, .bytes = pair.key},
+                                                 {"codec", HEARSAY_FIELD_TEXT, .bytes = pair.codec},
+                                                 {"bytes", HEARSAY_FIELD_NUMBER, .number = pair.value.size},
+                                                 {"deleted", HEARSAY_FIELD_NUMBER, .number = pair.is_deleted}},
+                                                4});
+    d->ring = pair.key;
+    if (dskit_is_ring(&pair) && !dskit_read_ring(pair.value, on_instance, d)) {
+        d->is_ring_broken = true;
+    }
 }
 
 static void when_text(uint64_t at_us, char out[32])
@@ -143,14 +184,32 @@ static void print_json(struct decoding *d, const struct frame_datagram *datagram
     free(label);
 }
 
+static bool is_wanted(const struct decoding *d, const struct frame_datagram *datagram)
+{
+    return d->port == 0 || datagram->from.size == 0 || datagram->from.port == d->port || datagram->to.port == d->port;
+}
+
+static void on_segment(void *context, const struct frame_segment *segment)
+{
+    struct decoding *d = context;
+    if (is_wanted(d, &segment->data)) {
+        flows_take(&d->flows, segment);
+    }
+}
+
 static void on_datagram(void *context, const struct frame_datagram *datagram)
 {
     struct decoding *d = context;
     struct hearsay_datagram_facts facts;
-    if (d->port != 0 && datagram->from.size > 0 && datagram->from.port != d->port && datagram->to.port != d->port) {
+    if (!is_wanted(d, datagram)) {
         return;
     }
+    d->is_dskit = datagram->is_dskit;
+    d->is_ring_broken = false;
     hearsay_inspect_datagram(d->look, datagram->payload.data, datagram->payload.size, &facts, on_message, d);
+    if (d->is_ring_broken && facts.fault == NULL) {
+        facts.fault = "a ring is damaged";
+    }
     d->shown++;
     d->faults += facts.fault != NULL;
     (d->is_json ? print_json : print_text)(d, datagram, &facts);
@@ -186,11 +245,14 @@ static int decode(struct decoding *d, const char *path)
 {
     char error[256];
     struct source source;
-    struct frame_sink sink = {.show = on_datagram, .context = d, .is_whole = is_whole};
+    struct frame_sink sink = {.show = on_datagram, .context = d, .is_whole = is_whole, .take_segment = on_segment};
     if (!source_open(&source, path, error, sizeof error)) {
         return command_fail("%s", error);
     }
+    d->flows.sink = &sink;
     bool is_fine = (capture_is(&source) ? capture_read : dump_read)(&source, &sink, error, sizeof error);
+    flows_finish(&d->flows);
+    d->flows.sink = NULL;
     if (source.problem != NULL) {
         snprintf(error, sizeof error, "%s", source.problem);
         is_fine = false;
@@ -201,6 +263,11 @@ static int decode(struct decoding *d, const char *path)
     }
     if (!d->is_json) {
         print_sum(d, &sink.skipped);
+    }
+    if (d->shown == 0) {
+        fflush(stdout);
+        return command_fail("%s: no gossip was found%s; decode reads UDP, and dskit's packets on TCP without TLS", path,
+                            d->port != 0 ? " on this port" : "");
     }
     return d->faults + sink.skipped.cut > 0 ? EXIT_FAILED : EXIT_DONE;
 }
@@ -239,10 +306,10 @@ const struct command command_decode = {
     .summary = "decode gossip packets from a capture or hex dump",
     .usage = "decode [flags] [FILE]",
     .text =
-        "  Decodes datagrams of memberlist, Serf and hearsay: envelopes, messages, fields. FILE is a capture (pcap or pcapng, also\n"
+        "  Decodes packets of memberlist, Serf, hearsay and dskit: envelopes, messages, fields. FILE is a capture (pcap or pcapng, also\n"
         "  gzipped), has a datagram in hex a line, or is a dump as Wireshark, tshark, tcpdump, xxd and od print it; - or nothing is "
         "standard\n"
-        "  input. Exit code 1 when some could not be read.\n\n"
+        "  input. Exit code 1 when some could not be read, or there were none.\n\n"
         "    hearsay decode --encrypt @cluster.key capture.pcapng\n",
     .flags = flags,
     .most = 1,

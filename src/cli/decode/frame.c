@@ -23,19 +23,47 @@ bool frame_knows(uint32_t link)
            link == LINK_IPV4 || link == LINK_IPV6 || link == LINK_COOKED2;
 }
 
-static void take_udp(struct frame_sink *sink, struct hearsay_bytes in, const uint8_t *from, const uint8_t *to, uint8_t size,
-                     struct frame_datagram *d)
+enum { TCP_HEADER = 20, TCP_FIN = 1, TCP_SYN = 2, TCP_RST = 4 };
+
+/* The headers of UDP and TCP both begin with the ports. */
+static void take_ends(struct frame_datagram *d, const uint8_t *addresses, uint8_t size, const uint8_t *ports)
+{
+    d->from = (struct hearsay_address){.port = bytes_get_u16(ports), .size = size};
+    d->to = (struct hearsay_address){.port = bytes_get_u16(ports + 2), .size = size};
+    memcpy(d->from.bytes, addresses, size);
+    memcpy(d->to.bytes, addresses + size, size);
+}
+
+static void take_udp(struct frame_sink *sink, struct hearsay_bytes in, const uint8_t *addresses, uint8_t size, struct frame_datagram *d)
 {
     if (in.size < 8 || bytes_get_u16(in.data + 4) < 8 || bytes_get_u16(in.data + 4) > in.size) {
         sink->skipped.cut++;
         return;
     }
-    d->from = (struct hearsay_address){.port = bytes_get_u16(in.data), .size = size};
-    d->to = (struct hearsay_address){.port = bytes_get_u16(in.data + 2), .size = size};
-    memcpy(d->from.bytes, from, size);
-    memcpy(d->to.bytes, to, size);
+    take_ends(d, addresses, size, in.data);
     d->payload = bytes_of(in.data + 8, bytes_get_u16(in.data + 4) - 8u);
     sink->show(sink->context, d);
+}
+
+static void take_tcp(struct frame_sink *sink, struct hearsay_bytes in, const uint8_t *addresses, uint8_t size, struct frame_datagram *d)
+{
+    size_t header = in.size < TCP_HEADER ? 0 : (in.data[12] >> 4) * 4u;
+    if (sink->take_segment == NULL || header < TCP_HEADER || header > in.size) {
+        sink->skipped.tcp++;
+        return;
+    }
+    take_ends(d, addresses, size, in.data);
+    d->payload = bytes_of(in.data + header, in.size - header);
+    uint8_t flags = in.data[13];
+    sink->take_segment(sink->context,
+                       &(struct frame_segment){*d, bytes_get_u32(in.data + 4), (flags & TCP_SYN) != 0, (flags & (TCP_FIN | TCP_RST)) != 0});
+}
+
+/* Ethernet pads short packets, and TCP has no length of its own. A length of 0 comes from segmentation offload. */
+static size_t unpadded_size(struct hearsay_bytes in, uint8_t version, size_t header)
+{
+    size_t said = version == 4 ? bytes_get_u16(in.data + 2) : header + bytes_get_u16(in.data + 4);
+    return said > header && said < in.size ? said : in.size;
 }
 
 static void take_ip(struct frame_sink *sink, struct hearsay_bytes in, struct frame_datagram *d)
@@ -47,16 +75,16 @@ static void take_ip(struct frame_sink *sink, struct hearsay_bytes in, struct fra
         return;
     }
     uint8_t protocol = in.data[version == 4 ? 9 : 6];
+    const uint8_t *addresses = in.data + (version == 4 ? 12 : 8);
+    uint8_t size = version == 4 ? 4 : 16;
     if (version == 4 && (bytes_get_u16(in.data + 6) & 0x3fff) != 0) {
         sink->skipped.fragments++;
     } else if (protocol == 6) {
-        sink->skipped.tcp++;
+        take_tcp(sink, bytes_of(in.data + header, unpadded_size(in, version, header) - header), addresses, size, d);
     } else if (protocol != 17) {
         sink->skipped.others++;
     } else {
-        const uint8_t *addresses = in.data + (version == 4 ? 12 : 8);
-        uint8_t size = version == 4 ? 4 : 16;
-        take_udp(sink, bytes_of(in.data + header, in.size - header), addresses, addresses + size, size, d);
+        take_udp(sink, bytes_of(in.data + header, in.size - header), addresses, size, d);
     }
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Datagrams out of what was captured: Ethernet, Linux cooked and raw packets, IPv4 and IPv6. Only UDP is taken; fragments and everything
- * else are counted.
+ * Datagrams out of what was captured: Ethernet, Linux cooked and raw packets, IPv4 and IPv6. Segments of TCP go to flows.h; fragments
+ * and everything else are counted.
  */
 #ifndef HEARSAY_CLI_FRAME_H
 #define HEARSAY_CLI_FRAME_H
@@ -12,6 +12,13 @@ struct frame_datagram {
     uint64_t at_us;                  /* Unix time; 0 = unknown */
     struct hearsay_address from, to; /* size 0 = unknown */
     struct hearsay_bytes payload;
+    bool is_dskit; /* it came by TCP */
+};
+
+struct frame_segment {
+    struct frame_datagram data;
+    uint32_t sequence;
+    bool is_first, is_last; /* SYN; FIN or RST */
 };
 
 struct frame_skipped {
@@ -23,7 +30,8 @@ struct frame_sink {
     void (*show)(void *context, const struct frame_datagram *datagram);
     void *context;
     struct frame_skipped skipped;
-    bool (*is_whole)(void *context, struct hearsay_bytes datagram); /* surely not just the beginning of one; NULL = all are */
+    bool (*is_whole)(void *context, struct hearsay_bytes datagram);           /* surely not just the beginning of one; NULL = all are */
+    void (*take_segment)(void *context, const struct frame_segment *segment); /* NULL = they are skipped */
 };
 
 /* Is the link type (tcpdump.org/linktypes.html) one that frame_take understands? */

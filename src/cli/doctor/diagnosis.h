@@ -12,6 +12,10 @@
 
 /* Part of diagnosis_of_cluster: which products these are, whether they fit together, and whether their own states agree. */
 void diagnosis_of_products(const struct census *c, bool is_split, struct findings *f);
+/* Members that advertise a wrong address, and failed ones without any. */
+void diagnosis_of_addresses(const struct census *c, struct findings *f);
+/* Members that the seeds' names do not lead to. */
+void diagnosis_of_seeds(const struct census *c, struct findings *f);
 void diagnosis_of_reach(const struct census *c, struct findings *f);
 /* is_split: the cluster is in parts, so that what one part says of members of another needs no finding of its own. */
 void diagnosis_of_views(const struct census *c, bool is_split, struct findings *f);
@@ -22,5 +26,7 @@ struct problem_set diagnosis_of_reports(const struct census *c, struct findings 
 /* Finds the incidents, and gives their remedies to the findings that they explain. The incidents borrow from the result, and that from
  * the census. */
 struct evidence *diagnosis_of_incidents(const struct census *c, struct findings *f, struct incidents *out);
+/* Returns them as a JSON list, with remedies in the product's own words. */
+json_t *diagnosis_list_incidents(const struct census *c, const struct incidents *incidents);
 
 #endif

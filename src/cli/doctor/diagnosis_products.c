@@ -24,8 +24,8 @@ static void compare_kinds(const struct census *c, struct findings *f)
         } else if (differ(kind, c->observations[first].product.kind)) {
             enum product_kind other = c->observations[first].product.kind;
             struct finding *one = findings_add(f, FINDING_PROBLEM, "personality",
-                                               "two products share this cluster: give each its own label, and remove the members that do not "
-                                               "belong here",
+                                               "If the seeds belong to different clusters, ask each by itself. If the two share one cluster, give "
+                                               "each its own label.",
                                                "%s and %s are mixed", product_title(other), product_title(kind));
             finding_show(one, "%s is %s", census_name(c, first), product_title(other));
             finding_show(one, "%s is %s", census_name(c, i), product_title(kind));
@@ -99,11 +99,43 @@ static void compare_states(const struct census *c, struct findings *f)
     }
 }
 
+/* Consul and Nomad need a majority of their servers. Gossip tells only how many they began with. */
+static void count_servers(const struct census *c, struct findings *f)
+{
+    const struct product *best = NULL;
+    for (uint32_t i = 0; i < c->view_count; i++) {
+        const struct product *p = &c->observations[i].product;
+        bool has_servers = c->observations[i].is_seen && (p->kind == PRODUCT_CONSUL || p->kind == PRODUCT_NOMAD);
+        if (has_servers && (best == NULL || p->servers > best->servers)) {
+            best = p;
+        }
+    }
+    if (best == NULL) {
+        return;
+    }
+
+    const char *peers = best->kind == PRODUCT_CONSUL ? "consul operator raft list-peers" : "nomad operator raft list-peers";
+    char next[256];
+    if (2 * best->servers <= best->servers_expected) {
+        snprintf(next, sizeof next, "Run `%s`. If there is no leader, bring the missing servers back; removing them does not help.", peers);
+        finding_show(findings_add(f, FINDING_WARNING, "few-servers", next, "no member sees more than %zu living server%s, so %s may have no leader",
+                                  best->servers, best->servers == 1 ? "" : "s", product_title(best->kind)),
+                     "bootstrap_expect is %zu", best->servers_expected);
+    }
+    if (best->founders > 1) {
+        snprintf(next, sizeof next, "Compare `%s` on these servers. If they belong to different clusters, give each its own label.", peers);
+        findings_add(f, FINDING_PROBLEM, "founders", next,
+                     "%zu servers run with -bootstrap, so each can be a leader: two clusters have merged, or the flag was copied",
+                     best->founders);
+    }
+}
+
 void diagnosis_of_products(const struct census *c, bool is_split, struct findings *f)
 {
     compare_kinds(c, f);
     compare_ranges(c, f);
     compare_builds(c, f);
+    count_servers(c, f);
     if (!is_split) {
         compare_states(c, f);
     }

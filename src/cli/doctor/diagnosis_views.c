@@ -169,6 +169,9 @@ void diagnosis_of_views(const struct census *c, bool is_split, struct findings *
     struct poll p = {.room = must(calloc(5 * ((size_t)c->look_count + 1), sizeof *p.room))};
     for (uint32_t s = 0; s < c->subject_count; s++) {
         size_t from = f->count;
+        if (c->subjects[s].is_misplaced) {
+            continue;
+        }
         poll_take(&p, c, s);
         if (!is_split || c->subjects[s].look == CENSUS_NONE || !census_observes(c, c->subjects[s].look)) {
             compare_verdicts(c, &p, s, f);

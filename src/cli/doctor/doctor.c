@@ -10,7 +10,6 @@
 #include "cli/doctor/whereabouts.h"
 #include "cli/plain.h"
 #include "cli/problem_text.h"
-#include "common/explain/incident_json.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -55,17 +54,17 @@ static void print_incident(struct census *c, const json_t *incident, enum severi
     findings_free(&paragraph);
 }
 
-static void print_text(struct census *c, const struct findings *f, const struct text *items)
+static void print_text(struct census *c, const struct findings *f, const json_t *incidents)
 {
-    uint32_t seen = census_views(c), members = 0;
+    uint32_t seen = census_views(c), members = 0, places = 0;
     for (uint32_t s = 0; s < c->subject_count; s++) {
         members += !c->subjects[s].has_left;
     }
-    printf("%u of %u members reported their view%s in %.2f s: ", seen, members > c->look_count ? members : c->look_count,
+    for (uint32_t i = 0; i < c->look_count; i++) {
+        places += !c->observations[i].is_advertised;
+    }
+    printf("%u of %u members reported their view%s in %.2f s: ", seen, members > places ? members : places,
            c->look_count > c->view_count ? ", the others were pinged," : "", (double)c->took_us / 1e6);
-    struct text list = {0};
-    text_printf(&list, "[%s]", items->size > 0 ? items->data : "");
-    json_t *incidents = json_loads(list.data, 0, NULL);
     size_t serious = 0;
     for (size_t i = 0; i < json_array_size(incidents); i++) {
         serious += severity_of(f, i) != FINDING_NOTE;
@@ -90,12 +89,11 @@ static void print_text(struct census *c, const struct findings *f, const struct 
             finding_print(&f->at[i], isatty(STDOUT_FILENO));
         }
     }
-    json_decref(incidents);
-    text_deinit(&list);
 }
 
-static void print_json(struct census *c, const struct findings *f, const struct text *incidents)
+static void print_json(struct census *c, const struct findings *f, const json_t *incidents)
 {
+    char *list = json_dumps(incidents, JSON_COMPACT);
     struct text looks = {0}, findings = {0};
     for (uint32_t i = 0; i < c->look_count; i++) {
         const struct inspection *it = &c->looks[i].inspection;
@@ -116,15 +114,21 @@ static void print_json(struct census *c, const struct findings *f, const struct 
     findings_json(f, &findings);
     plain_print_json(
         FIELDS(field_exact("seconds", (double)c->took_us / 1e6), field_list("looked_at", &looks), field_list("findings", &findings),
-               field_list("incidents", incidents)),
+               field_json("incidents", list == NULL ? "[]" : list)),
         2);
     text_deinit(&looks);
     text_deinit(&findings);
+    free(list);
 }
 
-/* Is all that is wrong what news on its way looks like, as after a rollout? */
-static bool may_pass(const struct findings *f)
+/* Is all that is wrong what news on its way looks like, as after a rollout? A second look could miss a member that stalls now and then. */
+static bool may_pass(const struct census *c, const struct findings *f)
 {
+    for (uint32_t i = 0; i < c->look_count; i++) {
+        if (inspection_is_late(&c->looks[i].inspection)) {
+            return false;
+        }
+    }
     static const char *const kinds[] = {"views",         "unheard", "fragments",   "name-conflict", "left-but-answers", "address-conflict",
                                         "state-differs", "slow",    "suspected",   "address-reused"};
     size_t passing = 0;
@@ -141,19 +145,21 @@ static int judge(struct census *c, bool is_last)
     struct findings f = {.count = 0};
     whereabouts_find(c);
     bool is_split = diagnosis_of_cluster(c, &f);
+    diagnosis_of_addresses(c, &f);
+    diagnosis_of_seeds(c, &f);
+    diagnosis_of_rings(&c->rings, look_heartbeat_timeout_s(), &f);
     diagnosis_of_reach(c, &f);
     diagnosis_of_views(c, is_split, &f);
     struct problem_set reports = diagnosis_of_reports(c, &f);
     int answer = DOCTOR_AGAIN;
-    if (is_last || !may_pass(&f)) {
+    if (is_last || !may_pass(c, &f)) {
         findings_sort(&f);
         whereabouts_show(c, &f);
         struct incidents incidents;
-        struct text items = {0};
         struct evidence *evidence = diagnosis_of_incidents(c, &f, &incidents);
-        incidents_json(&incidents, &items);
-        (command_is_json ? print_json : print_text)(c, &f, &items);
-        text_deinit(&items);
+        json_t *list = diagnosis_list_incidents(c, &incidents);
+        (command_is_json ? print_json : print_text)(c, &f, list);
+        json_decref(list);
         incidents_deinit(&incidents);
         evidence_destroy(evidence);
         answer = census_views(c) == 0 ? DOCTOR_BLIND : findings_serious(&f) > 0 ? DOCTOR_FINDINGS : DOCTOR_HEALTHY;

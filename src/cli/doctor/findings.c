@@ -28,16 +28,6 @@ struct finding *findings_add(struct findings *f, enum severity severity, const c
     return &f->at[f->count++];
 }
 
-struct finding *finding_name(struct finding *finding, const char *name)
-{
-    struct text next = {0};
-    text_printf(&next, "%s ", finding->next);
-    text_shell(&next, name);
-    free(finding->next);
-    finding->next = next.data;
-    return finding;
-}
-
 void finding_show(struct finding *finding, const char *format, ...)
 {
     va_list arguments;
@@ -98,16 +88,8 @@ void finding_print(const struct finding *one, bool has_colour)
     if (one->next[0] == '\0') {
         return;
     }
-    const char *command = strstr(one->next, "hearsay force-leave ");
     column = printf("         next: ");
-    if (command != NULL && command > one->next && command[-1] == ' ') { /* people copy it, so it gets a line of its own */
-        char *before = must(strndup(one->next, (size_t)(command - 1 - one->next)));
-        problem_print_wrapped(before, column, column);
-        printf("%*s%s\n", column, "", command);
-        free(before);
-    } else {
-        problem_print_wrapped(one->next, column, column);
-    }
+    problem_print_wrapped(one->next, column, column);
 }
 
 void findings_json(const struct findings *f, struct text *items)

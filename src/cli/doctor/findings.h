@@ -34,8 +34,6 @@ struct finding *findings_add(struct findings *f, enum severity severity, const c
     __attribute__((format(printf, 5, 6)));
 /* Adds a symptom, which names no cause. diagnosis_of_incidents gives it the next step. */
 #define findings_observe(f, severity, kind, ...) findings_add(f, severity, kind, "", __VA_ARGS__)
-/* Appends a name, quoted for the shell, to the command with which `next` ends. Returns finding. */
-struct finding *finding_name(struct finding *finding, const char *name);
 void finding_show(struct finding *finding, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* The findings from this index on are about this member. */
 void findings_about(struct findings *f, size_t from, const char *name);

@@ -17,6 +17,9 @@ struct inspection {
     int udp_error; /* with which this host refused to send a ping */
     enum hearsay_inspect_status status;
     size_t bytes;  /* received on the stream */
+    bool is_compressed; /* what came on the stream began as a compressed message */
+    bool is_udp_closed; /* says its host */
+    uint64_t connect_us, sync_us; /* until its host accepted the stream; from then until the last bytes */
     unsigned pings, acks;
     uint64_t rtt_least_us, rtt_most_us, rtt_sum_us;
     uint32_t abilities;
@@ -27,6 +30,25 @@ struct inspection {
 static inline bool inspection_is_seen(const struct inspection *i)
 {
     return i->has_connected && i->status == HEARSAY_INSPECT_DONE;
+}
+
+#define INSPECTION_LATE_US 1000000 /* members on a LAN suspect whoever needs so long */
+
+/* The longest that it took to answer. A state sync may be large, so it counts only where no ping was answered. */
+static inline uint64_t inspection_delay_us(const struct inspection *i)
+{
+    return i->acks > 0 || !inspection_is_seen(i) ? i->rtt_most_us : i->sync_us;
+}
+
+static inline bool inspection_is_late(const struct inspection *i)
+{
+    return inspection_delay_us(i) >= INSPECTION_LATE_US;
+}
+
+/* The kernel accepts connections. If that was quick, the delay is the process's. */
+static inline bool inspection_blames_process(const struct inspection *i)
+{
+    return i->has_connected && 4 * i->connect_us < inspection_delay_us(i);
 }
 
 /* The wire has only a text for the reason. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Which product speaks memberlist here, and what can be told of the state that it adds to an exchange: of Alertmanager's silences and of dskit's
- * (Loki, Mimir, Tempo) keys how many and how large they are, of Consul what its Serf tags say. Contents are not decoded: they are the
- * product's business. The formats are clusterpb.FullState of Alertmanager and KeyValuePair of dskit, both protobuf.
+ * (Loki, Mimir, Tempo) keys how many and how large they are, of Consul what its Serf tags say. rings.h reads dskit's rings.
+ * The formats are clusterpb.FullState of Alertmanager and KeyValuePair of dskit, both protobuf.
  */
 #ifndef HEARSAY_CLI_PRODUCT_H
 #define HEARSAY_CLI_PRODUCT_H
@@ -34,10 +34,15 @@ struct product {
     char summary[PRODUCT_TEXT]; /* Consul, Nomad: "datacenter dc1: 3 servers, 2 clients, version 1.9.0"; else "" */
     char builds[200];           /* versions of the product, as its tags tell, with commas */
     size_t build_count;
+    size_t servers, servers_expected; /* Consul, Nomad: those that live, and their bootstrap_expect or 0 */
+    bool is_wide;                     /* Consul, Nomad: the members are in several datacenters */
+    size_t founders;                  /* Consul: living servers of one datacenter that run with -bootstrap */
 };
 
 /* Of a view that is complete. */
 void product_read(struct product *p, const struct hearsay_inspection *view);
+/* The same number for members with the same role in the same datacenter or region. */
+uint32_t product_peer_group(const struct hearsay_member *m);
 /* "Alertmanager", and the word for programs, "alertmanager". */
 const char *product_title(enum product_kind kind);
 const char *product_word(enum product_kind kind);

@@ -24,21 +24,8 @@ static void add(struct seeds *seeds, const struct place *place, uint32_t source)
     seeds->sources[seeds->count++] = source;
 }
 
-bool seeds_resolve(struct seeds *seeds, int count, char **arguments)
-{
-    bool is_fine = true;
-    for (int i = 0; is_fine && i < count; i++) {
-        struct places found;
-        is_fine = place_resolve(arguments[i], "7946", &found);
-        for (size_t k = 0; is_fine && k < found.count; k++) {
-            add(seeds, &found.at[k], (uint32_t)i + 1);
-        }
-    }
-    return is_fine;
-}
-
 /* text is [NAME/]HOST[:PORT]. What cannot be resolved is left out: the agent reports that itself if it matters. */
-static void add_host(struct seeds *seeds, struct hearsay_bytes text, uint32_t source)
+static void add_host(struct seeds *seeds, struct hearsay_bytes text, uint32_t source, size_t most)
 {
     char peer[HEARSAY_NAME_MAX + ADDRESS_HOST_MAX + 16], host[ADDRESS_HOST_MAX];
     struct names_found found = {0};
@@ -48,13 +35,45 @@ static void add_host(struct seeds *seeds, struct hearsay_bytes text, uint32_t so
     if (address_split(slash == NULL ? peer : slash + 1, ADDRESS_DEFAULT_PORT, host, &port)) {
         names_of_host(&found, host, port);
     }
-    for (size_t i = 0; i < found.count && seeds->count < AGENT_SEEDS_MAX; i++) {
+    for (size_t i = 0; i < found.count && seeds->count < most; i++) {
         struct place place;
         if (place_of(&found.addresses[i], &place)) {
             add(seeds, &place, source);
         }
     }
     free(found.addresses);
+}
+
+static bool resolve(struct seeds *seeds, const char *argument, uint32_t source)
+{
+    struct places found;
+    if (!place_resolve(argument, "7946", &found)) {
+        return false;
+    }
+    size_t most = seeds->count + CENSUS_VIEWS;
+    if (found.count == sizeof found.at / sizeof found.at[0]) { /* there may be more */
+        add_host(seeds, bytes_of_string(argument), source, most);
+    }
+    bool is_whole = seeds->count < most;
+    for (size_t k = 0; k < found.count; k++) {
+        add(seeds, &found.at[k], source);
+    }
+
+    char host[ADDRESS_HOST_MAX];
+    uint16_t port;
+    struct hearsay_address address;
+    bool is_name = address_split(argument, ADDRESS_DEFAULT_PORT, host, &port) && !address_from_host(host, &address);
+    lists_add_word(&seeds->names, is_name && is_whole ? host : "");
+    return true;
+}
+
+bool seeds_resolve(struct seeds *seeds, int count, char **arguments)
+{
+    bool is_fine = true;
+    for (int i = 0; is_fine && i < count; i++) {
+        is_fine = resolve(seeds, arguments[i], (uint32_t)i + 1);
+    }
+    return is_fine;
 }
 
 static void take_keys(struct reader *keys)
@@ -88,7 +107,7 @@ static bool take_answer(struct seeds *seeds, struct hearsay_bytes answer)
     whereabouts_hurry();
     for (uint32_t count = msgpack_get_array(&addresses), i = 1; is_fine && i <= count && seeds->count < AGENT_SEEDS_MAX; i++) {
         is_fine = FIELDS_READ(&addresses, INTO("Addr", &address));
-        add_host(seeds, address, i);
+        add_host(seeds, address, i, AGENT_SEEDS_MAX);
     }
     if (!is_fine || seeds->count == 0) {
         command_fail("the agent sent no usable address: give the address of a member");
@@ -110,6 +129,19 @@ bool seeds_ask_agent(struct seeds *seeds)
     return is_fine;
 }
 
+/* The named seed that leads to a peer of this member, or 0. Consul's clients are no peers of its servers. */
+static uint32_t seed_of_peers(const struct census *c, const struct observation *member)
+{
+    for (uint32_t i = 0; i < c->view_count; i++) {
+        const struct observation *o = &c->observations[i];
+        bool is_named = o->seed > 0 && o->seed <= c->seed_names.count && c->seed_names.at[o->seed - 1][0] != '\0';
+        if (is_named && census_observes(c, i) && o->peer_group == member->peer_group && claim_is_up(census_claim(c, i, member->subject))) {
+            return o->seed;
+        }
+    }
+    return 0;
+}
+
 void seeds_mark(const struct seeds *seeds, struct census *c)
 {
     for (size_t i = 0; i < seeds->count; i++) {
@@ -119,10 +151,20 @@ void seeds_mark(const struct seeds *seeds, struct census *c)
             c->observations[look].is_optional = seeds->is_from_agent && look > 0;
         }
     }
+    if (census_product(c) == DIALECT_HEARSAY) { /* its agents refuse to merge, and sidecars join a name that does not list them */
+        return;
+    }
+    lists_copy_words(&c->seed_names, &seeds->names);
+    for (uint32_t i = 0; i < c->view_count; i++) {
+        if (c->observations[i].seed == 0 && census_observes(c, i)) {
+            c->observations[i].missed_by = seed_of_peers(c, &c->observations[i]);
+        }
+    }
 }
 
 void seeds_free(struct seeds *seeds)
 {
     free(seeds->places);
     free(seeds->sources);
+    lists_free_words(&seeds->names);
 }

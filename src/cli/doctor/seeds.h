@@ -11,6 +11,7 @@ struct seeds {
     struct place *places;
     uint32_t *sources; /* parallel to places: the number of the argument or name that led there, from 1 */
     size_t count;
+    struct words names; /* by argument; "" for an address, or for a name with more addresses than are used */
     bool is_from_agent; /* then the first is the agent itself, and the others are its addresses to join */
     char label[HEARSAY_LABEL_MAX + 1];
 };

@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What the rings of Loki, Mimir and Tempo show: unhealthy instances, members with stale copies, and products that have merged. An old
+ * heartbeat can also mean a wrong clock or failing gossip, so these are ruled out first. See rings.h.
+ */
+#include "cli/doctor/rings.h"
+#include "common/explain/incidents.h"
+
+enum { LOKI, MIMIR, TEMPO, OWNERS };
+
+/* No field names the product. Each has rings of its own, and instances are usually named after it. */
+static const struct {
+    const char *title, *rings, *words;
+} owners[OWNERS] = {
+    [LOKI] = {"Loki", "scheduler,index-gateway,pattern-ring", "loki"},
+    [MIMIR] = {"Mimir", "store-gateway", "mimir,cortex,pyroscope"},
+    [TEMPO] = {"Tempo", "metrics-generator,backend-worker,livestore-partitions", "tempo"},
+};
+
+struct judge {
+    const struct rings *rings;
+    int64_t timeout_s;
+    int64_t offset_s; /* by which this computer's clock seems to be ahead of the instances' */
+};
+
+static bool is_stale(const struct judge *j, const struct ring_entry *e)
+{
+    return e->instance.state != DSKIT_LEFT && rings_age_s(e) - j->offset_s > j->timeout_s;
+}
+
+static bool is_live(const struct judge *j, const struct ring_entry *e)
+{
+    return e->instance.state != DSKIT_LEFT && !is_stale(j, e);
+}
+
+/* ---- heartbeats ---- */
+
+/* Instances that run have fresh heartbeats. If none of them has, this computer's clock is no measure. */
+static void find_offset(struct judge *j, struct findings *f)
+{
+    int64_t least_s = INT64_MAX, most_s = INT64_MIN, newest_s = INT64_MAX;
+    for (size_t i = 0; i < j->rings->count; i++) {
+        const struct ring_entry *e = &j->rings->at[i];
+        if (e->instance.state == DSKIT_LEFT) {
+            continue;
+        }
+        int64_t age_s = rings_age_s(e);
+        newest_s = age_s < newest_s ? age_s : newest_s;
+        if (rings_member(j->rings, e) != NULL) {
+            least_s = age_s < least_s ? age_s : least_s;
+            most_s = age_s > most_s ? age_s : most_s;
+        }
+    }
+
+    bool has_members = least_s != INT64_MAX;
+    bool are_old = has_members && newest_s > j->timeout_s, are_ahead = has_members && most_s < -j->timeout_s;
+    if (are_old || are_ahead) {
+        j->offset_s = are_old ? least_s : most_s;
+        findings_add(f, are_old ? FINDING_WARNING : FINDING_NOTE, "ring-clock",
+                     "Compare this computer's clock with theirs. If it is right, look at the product's ring page, and at heartbeat_period.",
+                     "the heartbeats of all running instances lie at least %s %s", SPAN_WORDS(llabs(j->offset_s) * 1000),
+                     are_old ? "back: this computer's clock is ahead, or the instances send none"
+                             : "ahead: this computer's clock is behind");
+    }
+}
+
+static void say_unhealthy(const struct judge *j, const struct ring_entry *e, struct findings *f)
+{
+    static const char runs[] = "Read the instance's log, and compare its clock with the others'. Restart it if it hangs. If the member at "
+                               "that address is another pod, the instance is gone: press Forget on the product's ring page.";
+    static const char gone[] = "Start the instance again; if it runs, check that it has joined and can reach the others. If it is gone for "
+                               "good, press Forget on the product's ring page.";
+    const struct dskit_instance *instance = &e->instance;
+    const char *member = rings_member(j->rings, e);
+    struct finding *one = findings_add(f, FINDING_PROBLEM, "ring-unhealthy", member != NULL ? runs : gone,
+                                       "%s is unhealthy in the ring %s: its last heartbeat was %s ago", instance->name, e->ring,
+                                       SPAN_WORDS((rings_age_s(e) - j->offset_s) * 1000));
+
+    finding_show(one, "it is %s at %s with %u tokens%s%s", dskit_state_text(instance->state), instance->address, instance->tokens,
+                 instance->zone[0] != '\0' ? ", in zone " : "", instance->zone);
+    if (instance->state == DSKIT_ACTIVE) {
+        finding_show(one, "the ring still assigns writes to it");
+    }
+    if (member != NULL) {
+        finding_show(one, "the living member %s has that IP address", member);
+    } else {
+        finding_show(one, "no living member has that IP address");
+    }
+}
+
+/* The instance is well, but its heartbeats do not reach every member. Each such member gets one line. */
+static void say_stale_copies(const struct judge *j, struct findings *f)
+{
+    json_t *named = must(json_object());
+    struct finding *one = NULL;
+    for (size_t i = 0; i < j->rings->count; i++) {
+        const struct ring_entry *e = &j->rings->at[i];
+        int64_t behind_s = e->instance.heartbeat_s - e->oldest_s;
+        if (!is_live(j, e) || behind_s <= j->timeout_s || json_object_get(named, e->oldest_at) != NULL) {
+            continue;
+        }
+
+        if (one == NULL) {
+            one = findings_add(f, FINDING_PROBLEM, "ring-stale",
+                               "Check TCP to the gossip port of these members, and their CPU. Do not forget the instances: they run.",
+                               "gossip fails: the member at %s has an old copy of the ring, and takes running instances for unhealthy",
+                               e->oldest_at);
+        }
+        finding_show(one, "at %s, the heartbeat of %s in %s is %s behind", e->oldest_at, e->instance.name, e->ring,
+                     SPAN_WORDS(behind_s * 1000));
+        json_object_set_new_nocheck(named, e->oldest_at, json_true());
+    }
+    json_decref(named);
+}
+
+/* ---- merged products ---- */
+
+static unsigned owner_of_ring(const char *ring)
+{
+    const char *slash = strrchr(ring, '/');
+    unsigned owner = 0;
+    while (owner < OWNERS && !lists_has_name(owners[owner].rings, bytes_of_string(slash == NULL ? ring : slash + 1))) {
+        owner++;
+    }
+    return owner;
+}
+
+/* A name with the words of two products, such as loki-mimir-0, says nothing. */
+static unsigned owner_of_name(const char *name)
+{
+    unsigned found = OWNERS;
+    for (const char *word = name; *word != '\0'; word += strspn(word, "-_.")) {
+        size_t length = strcspn(word, "-_.");
+        for (unsigned owner = 0; owner < OWNERS; owner++) {
+            if (!lists_has_name(owners[owner].words, bytes_of(word, length))) {
+                continue;
+            }
+            if (found != OWNERS && found != owner) {
+                return OWNERS;
+            }
+            found = owner;
+        }
+        word += length;
+    }
+    return found;
+}
+
+static void say_merged(const struct judge *j, struct findings *f)
+{
+    const struct ring_entry *by_ring[OWNERS + 1] = {NULL}, *by_name[OWNERS + 1] = {NULL};
+    for (size_t i = 0; i < j->rings->count; i++) {
+        const struct ring_entry *e = &j->rings->at[i];
+        if (is_live(j, e)) {
+            unsigned owner = owner_of_ring(e->ring);
+            by_ring[owner] = e;
+            by_name[owner == OWNERS ? owner_of_name(e->instance.name) : owner] = e;
+        }
+    }
+
+    unsigned found[OWNERS], count = 0, proven = 0;
+    for (unsigned owner = 0; owner < OWNERS; owner++) {
+        proven += by_ring[owner] != NULL;
+        if (by_name[owner] != NULL) {
+            found[count++] = owner;
+        }
+    }
+    if (count < 2) {
+        return;
+    }
+
+    struct finding *one = findings_add(
+        f, proven > 1 ? FINDING_PROBLEM : FINDING_WARNING, "merged-products",
+        "Give each product a different memberlist.cluster_label. Roll it out with cluster_label_verification_disabled, and then switch "
+        "that off. Afterwards, forget the other product's instances on the ring pages.",
+        "%s and %s %s one cluster, so one may send its data to the other's ingesters", owners[found[0]].title, owners[found[1]].title,
+        proven > 1 ? "have merged into" : "seem, by the names of their instances, to share");
+    for (unsigned i = 0; i < count; i++) {
+        const struct ring_entry *e = by_ring[found[i]] != NULL ? by_ring[found[i]] : by_name[found[i]];
+        finding_show(one, "%s: %s in the ring %s", owners[found[i]].title, e->instance.name, e->ring);
+    }
+}
+
+void diagnosis_of_rings(const struct rings *rings, int64_t timeout_s, struct findings *f)
+{
+    struct judge j = {rings, timeout_s, 0};
+    find_offset(&j, f);
+    say_merged(&j, f);
+
+    for (size_t i = 0; i < rings->count; i++) {
+        if (is_stale(&j, &rings->at[i])) {
+            say_unhealthy(&j, &rings->at[i], f);
+        }
+    }
+    say_stale_copies(&j, f);
+
+    if (rings->is_partial) {
+        findings_add(f, FINDING_NOTE, "ring-unread", "Look at the product's ring page.",
+                     "some instances were not checked: a ring is damaged, has more than %u MiB, or the rings have more than %d instances",
+                     DSKIT_RING_BYTES_MAX >> 20U, RINGS_INSTANCES_MAX);
+    }
+}

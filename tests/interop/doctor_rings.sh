@@ -1,0 +1,64 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+#
+# doctor, inspect and decode on the rings and packets of Loki, Mimir and Tempo. dskit_members.py stands in for these servers.
+# shellcheck disable=SC2034,SC2154 # lib.sh's variables
+HEARSAY=$1
+# shellcheck source=tests/interop/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/interop/doctor_lib.sh
+. "$(dirname "$0")/doctor_lib.sh"
+members=$(dirname "$0")/dskit_members.py
+
+cluster() { # LINE...: two members with an ingester each, whose heartbeats are $age seconds old
+    printf '%s\n' "member w-1 $net.1" "member w-2 $net.2 ${lag:-}" "instance ring w-1 $net.1 $age ACTIVE" \
+        "instance ring w-2 $net.2 $age ACTIVE" "$@" >"$work/cluster"
+}
+age=3
+cluster "instance ring w-3 $net.3 200 LEFT" "instance ring w-4 $net.4 3 JOINING"
+python3 "$members" serve "$work/cluster" >"$work/members.log" 2>&1 &
+within 'the members listen' has_line "$work/members.log" listening
+expect 0 'they agree' "$net.1"
+has_line "$work/out" 'memberlist.tls_enabled' || fail 'dskit has no keys'
+
+cluster "instance ring w-3 $net.3 100 ACTIVE"
+finds ring-unhealthy '^problem +w-3 is unhealthy in the ring collectors/ring: its last heartbeat was 10[01] s ago' "$net.1"
+has_line "$work/out" "ACTIVE at $net.3:9095 with 2 tokens, in zone a" || fail 'no state'
+has_line "$work/out" 'next: Start the instance.*press Forget' || fail 'no remedy'
+expect 0 'they agree' --heartbeat-timeout 5m "$net.1"
+expect 2 'at least 1s' --heartbeat-timeout soon "$net.1"
+"$HEARSAY" inspect "$net.1" >"$work/out" || fail 'inspect cannot read Snappy'
+has_line "$work/out" "^collectors/ring +w-2 +$net.2:9095 +ACTIVE +a +2 +[34]s +w-2" || fail 'inspect shows no ring'
+has_line "$work/out" '^problem +w-3 is unhealthy' || fail 'inspect misses the dead instance'
+"$HEARSAY" inspect --format json "$net.1" >"$work/out"
+has_line "$work/out" '^  "finding": "w-3 is unhealthy' || fail 'programs miss the dead instance'
+
+# An old heartbeat does not always mean a dead instance.
+lag=300
+cluster
+finds ring-stale "^problem +gossip fails: the member at $net.2:7946 has an old copy" "$net.1"
+! has_line "$work/out" 'is unhealthy' || fail 'a running instance is blamed'
+lag='' age=3600
+cluster
+finds ring-clock '^warning +the heartbeats of all running instances lie at least 60 min back' "$net.1"
+! has_line "$work/out" 'is unhealthy' || fail 'a wrong clock makes all unhealthy'
+age=-3600
+cluster "instance ring w-3 $net.3 -3000 ACTIVE"
+finds ring-unhealthy '^problem +w-3 is unhealthy .* 10 min ago' "$net.1"
+
+age=3
+cluster "instance scheduler s $net.1 3 ACTIVE" "instance store-gateway g $net.2 3 ACTIVE"
+finds merged-products '^problem +Loki and Mimir have merged' "$net.1"
+cluster "instance ring loki-0 $net.1 3 ACTIVE" "instance ring tempo-ingester-0 $net.2 3 ACTIVE"
+finds merged-products '^warning +Loki and Tempo seem' "$net.1"
+cluster "instance ring loki-mimir-0 $net.1 3 ACTIVE" "instance store-gateway g $net.2 3 ACTIVE" "instance scheduler s $net.9 3 LEFT"
+expect 0 'they agree' "$net.1"
+cluster 'damaged ruler'
+notes ring-unread '^note +some instances were not checked' "$net.1"
+
+python3 "$members" capture >"$work/pcap"
+"$HEARSAY" decode "$work/pcap" >"$work/out" 2>&1 || fail 'decode fails'
+has_line "$work/out" '^ +ping +sequence=7 node="ingester-2"' || fail 'no ping'
+has_line "$work/out" '^ +ring-instance +ring="collectors/ring" name="ingester-1" .* state="JOINING"' || fail 'no update'
+! head -c -152 "$work/pcap" | "$HEARSAY" decode >"$work/out" 2>&1 || fail 'half a packet is a success'
+has_line "$work/out" '1 cut short' || fail 'half a packet is not counted'
