@@ -10,11 +10,15 @@ why() { # NAME TEXT
     "$HEARSAY" why --rpc-addr "$net.1:7373" --timeout 1s "$1" >"$work/out" 2>&1 && grep -qF -- "$2" "$work/out"
 }
 
-ours h1 1 --set probe_interval_ms=3600000 --set push_pull_interval_ms=0
+ours h1 1 --set probe_interval_ms=3600000 --set push_pull_interval_ms=0 --http-addr "$net.1:7380"
 answers 1
 ours h2 2 --set probe_interval_ms=3600000 --join "$net.1"
 frozen=$pid
-within 'h1 sees h2' sees 1 h2 alive
+# A member counts as a Serf agent until its first ping or ack, and nobody expects an answer of those.
+knows_both_as_hearsay() {
+    [ "$(curl -s --noproxy '*' "http://$net.1:7380/v1/members" | grep -o '"hearsay":true' | wc -l)" -eq 2 ]
+}
+within 'h1 knows that h2 is hearsay' knows_both_as_hearsay
 kill -STOP "$frozen"
 within 'the silence is named' why h2 'h2 does not answer. The cause is not known yet: ask again in a few seconds'
 kill -CONT "$frozen"
