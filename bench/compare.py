@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Runs the built-in scenarios with two versions, with and without sites, and lists each figure that is more than a fifth worse.
+"""Compares two versions in two parts, and exits with 1 if the newer one is worse.
 
-A version is a release, a commit or the path of a program. The exit code is 1 if a figure is listed.
+The part `figures` simulates the built-in scenarios, with and without sites, and lists each figure that is more than a fifth worse.
+The part `users` runs the scripts of tests/users with real processes. A version is a release, a commit or the path of a program;
+for the part `users`, that program must be in its build folder.
 """
 import argparse
 import json
 import os
+import shutil
 import statistics
 import subprocess
 import sys
@@ -32,12 +35,14 @@ def program_of(version: str) -> Path:
     if found.returncode != 0:
         sys.exit(f'compare: {version} is no program, release or commit. A shallow clone needs git fetch --unshallow')
     tree = BUILD / 'releases' / found.stdout.strip()
-    if not (tree / 'build/hearsay').exists():
+    if not (tree / 'built').exists():
         print(f'building {version}', file=sys.stderr)
-        tree.mkdir(parents=True, exist_ok=True)
+        shutil.rmtree(tree, ignore_errors=True)
+        tree.mkdir(parents=True)
         subprocess.run(['tar', '-xC', tree], input=subprocess.check_output(['git', '-C', ROOT, 'archive', tree.name]), check=True)
         subprocess.run(['meson', 'setup', 'build', '-Dtests=false'], cwd=tree, stdout=subprocess.DEVNULL, check=True)
-        subprocess.run(['ninja', '-C', 'build', 'hearsay'], cwd=tree, stdout=subprocess.DEVNULL, check=True)
+        subprocess.run(['ninja', '-C', 'build'], cwd=tree, stdout=subprocess.DEVNULL, check=True)
+        (tree / 'built').touch()
     return tree / 'build/hearsay'
 
 
@@ -88,17 +93,7 @@ def spread(values: list[float]) -> str:
     return f'{statistics.mean(values):.4g} ({min(values):.4g} to {max(values):.4g})'
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(prog='./dev compare', description=__doc__)
-    parser.add_argument('old', nargs='?', default=list(RELEASES)[-1], help='default: the last release')
-    parser.add_argument('new', nargs='?', default=str(BUILD / 'hearsay'), help='default: this build')
-    parser.add_argument('--nodes', type=int, default=100)
-    parser.add_argument('--seeds', type=int, default=5)
-    parser.add_argument('--scenario', action='append', default=[], help='only this one; may be repeated')
-    args = parser.parse_args()
-    if args.seeds < 1 or not list(scenarios(args.scenario)):
-        parser.error('nothing to run: give at least one seed, and a scenario of src/sim/scenarios')
-    programs = program_of(args.old), program_of(args.new)
+def are_figures_worse(programs: tuple[Path, Path], args: argparse.Namespace) -> bool:
     compared = worse = 0
     for name, scenario in scenarios(args.scenario):
         old, new = (measure(program, scenario, args.nodes, args.seeds) for program in programs)
@@ -107,8 +102,36 @@ def main() -> int:
             if statistics.mean(new[figure]) > TOLERANCE * statistics.mean(old[figure]):
                 worse += 1
                 print(f'{name}: {figure}: {spread(old[figure])} before, {spread(new[figure])} now', flush=True)
-    print(f'{worse} of {compared} figures are more than a fifth worse; each is the mean of {args.seeds} seeds with {args.nodes} nodes')
-    return int(worse > 0)
+    print(f'{worse} of {compared} figures are more than a fifth worse; each is the mean of {args.seeds} seeds with {args.nodes} nodes',
+          flush=True)
+    return worse > 0
+
+
+def are_users_worse_off(programs: tuple[Path, Path], args: argparse.Namespace) -> bool:
+    builds = [str(program.parent) for program in programs]
+    chosen = [f'--user={user}' for user in args.user]
+    return subprocess.run([sys.executable, str(ROOT / 'tests/users/run.py'), *builds, *chosen], check=False).returncode != 0
+
+
+def main() -> int:
+    parts = {'figures': are_figures_worse, 'users': are_users_worse_off}
+    parser = argparse.ArgumentParser(prog='./dev compare', description=__doc__)
+    parser.add_argument('old', nargs='?', default=list(RELEASES)[-1], help='default: the last release')
+    parser.add_argument('new', nargs='?', default=str(BUILD / 'hearsay'), help='default: this build')
+    parser.add_argument('--only', choices=list(parts), help='only this part')
+    parser.add_argument('--nodes', type=int, default=100)
+    parser.add_argument('--seeds', type=int, default=5)
+    parser.add_argument('--scenario', action='append', default=[], help='only this scenario; may be repeated')
+    parser.add_argument('--user', action='append', default=[], help='only this user; may be repeated')
+    args = parser.parse_args()
+    if args.seeds < 1 or not list(scenarios(args.scenario)):
+        parser.error('nothing to run: give at least one seed, and a scenario of src/sim/scenarios')
+
+    is_named = {'figures': args.only == 'figures' or args.scenario, 'users': args.only == 'users' or args.user}
+    chosen = [name for name in parts if is_named[name]] or list(parts)
+    programs = program_of(args.old), program_of(args.new)
+    verdicts = [parts[name](programs, args) for name in chosen]
+    return int(any(verdicts))
 
 
 if __name__ == '__main__':
