@@ -52,6 +52,7 @@ rm "${TMPDIR:-/tmp}/container.$$"
 # who runs it
 user=$(sed -n 's/^USER \([0-9]*\):\([0-9]*\)$/\1/p' $file)
 [ -n "$user" ] && [ "$user" -gt 0 ] || complain "USER must be two numbers, and not root's"
+grep -q "install -d .*-o $user -g $user /var/lib/hearsay" $file || complain "the image has no data folder that belongs to $user"
 for manifest in packaging/kubernetes/*.yaml; do
     grep -q '^kind: \(StatefulSet\|Job\)' "$manifest" || continue
     [ "$(sed -n 's/^ *runAsUser: //p' "$manifest")" = "$user" ] || complain "$manifest runs as another user than $user"

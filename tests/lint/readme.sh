@@ -24,7 +24,7 @@ ${CC:-cc} -Wall -Wextra -Werror "$work/member.c" "$@" -o "$work/member"
 net=127.$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1))
 "$work/member" n1 "$net.1:7946" 2>"$work/n1" &
 first=$!
-"$work/member" n2 "$net.2:7946" "$net.1:7946" 2>"$work/n2" &
+"$work/member" n2 "$net.1:7947" "$net.1" 2>"$work/n2" &
 second=$!
 deadline=$(($(date +%s) + 90))
 until grep -q 'member-join n2' "$work/n1" && grep -q 'member-join n1' "$work/n2"; do

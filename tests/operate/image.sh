@@ -30,7 +30,7 @@ image() {
         fail 'the image cannot be built'
     pod=$(builder from --pull-never localhost/hearsay)
     # HTTP and the store on disk load their libraries at run time.
-    builder run "$pod" -- timeout 120 hearsay agent --bind "$net.1" --rpc-addr "$net.1" --http-addr "$net.1" --store --data-dir /tmp/data >"$work/pod.log" 2>&1 &
+    builder run "$pod" -- timeout 120 hearsay agent --bind "$net.1" --rpc-addr "$net.1" --http-addr "$net.1" --store --data-dir /var/lib/hearsay >"$work/pod.log" 2>&1 &
     agent=$!
     within 'the agent in the image is ready' curl -sf "http://$net.1:7380/readyz"
     act 'the agent in the image stores a value' curl -sf -X PUT -d 1 "http://$net.1:7380/v1/kv/a"
