@@ -177,14 +177,15 @@ static void above_the_eager_rate_there_are_only_ticks(void **state)
     assert_true(rumors_eager_token(&p->turn));
 }
 
-static void copies_of_greetings_and_suspicions_do_not_hurry_when_there_are_many(void **state)
+static void copies_of_greetings_and_suspicions_do_not_hurry_when_many_join(void **state)
 {
     struct parts *p = *state;
     static const char alive[] = {MESSAGE_ALIVE, 0}, suspect[] = {MESSAGE_SUSPECT, 0}, dead[] = {MESSAGE_DEAD, 0};
     p->options.eager = 1;
     p->turn.population = 100;
     for (uint32_t i = 0; i < RUMORS_MANY; i++) {
-        add(p, alive, (char[]){(char)('A' + i), 0}, NULL);
+        struct rumor_source joined = {.subject = bytes_of((char[]){(char)('A' + i)}, 1), .is_greeting = true};
+        rumors_add(&p->turn, RUMOR_MEMBER, bytes_of(alive, 1), joined);
         assert_int_equal(p->rumors.eager_count, i + 1);
     }
     add(p, alive, "z", NULL);
@@ -209,7 +210,7 @@ int main(void)
         TEST(nobody_is_owed_two_eager_copies),
         TEST(a_long_queue_about_many_members_replaces_the_right_one),
         TEST(the_first_copy_leaves_at_once_and_others_soon_after),
-        TEST(copies_of_greetings_and_suspicions_do_not_hurry_when_there_are_many),
+        TEST(copies_of_greetings_and_suspicions_do_not_hurry_when_many_join),
         TEST(above_the_eager_rate_there_are_only_ticks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
