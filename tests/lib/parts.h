@@ -27,6 +27,7 @@ struct parts {
     struct outbox outbox;
     struct recorder recorder;
     struct rumors rumors;
+    struct conditions conditions;
     struct lifecycle lifecycle;
     struct buffer scratch[2];
     struct turn turn;

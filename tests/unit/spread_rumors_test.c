@@ -183,17 +183,17 @@ static void copies_of_greetings_and_suspicions_do_not_hurry_when_many_join(void 
     static const char alive[] = {MESSAGE_ALIVE, 0}, suspect[] = {MESSAGE_SUSPECT, 0}, dead[] = {MESSAGE_DEAD, 0};
     p->options.eager = 1;
     p->turn.population = 100;
-    for (uint32_t i = 0; i < RUMORS_MANY; i++) {
+    for (uint32_t i = 0; i < CONDITIONS_CROWD_JOINS; i++) {
         struct rumor_source joined = {.subject = bytes_of((char[]){(char)('A' + i)}, 1), .is_greeting = true};
         rumors_add(&p->turn, RUMOR_MEMBER, bytes_of(alive, 1), joined);
         assert_int_equal(p->rumors.eager_count, i + 1);
     }
     add(p, alive, "z", NULL);
-    assert_int_equal(p->rumors.eager_count, RUMORS_MANY);
+    assert_int_equal(p->rumors.eager_count, CONDITIONS_CROWD_JOINS);
     add(p, suspect, "y", NULL);
-    assert_int_equal(p->rumors.eager_count, RUMORS_MANY);
+    assert_int_equal(p->rumors.eager_count, CONDITIONS_CROWD_JOINS);
     add(p, dead, "x", NULL);
-    assert_int_equal(p->rumors.eager_count, RUMORS_MANY + 1);
+    assert_int_equal(p->rumors.eager_count, CONDITIONS_CROWD_JOINS + 1);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, parts_setup, parts_teardown)

@@ -237,7 +237,7 @@ static void ask_witnesses(struct connection_checks *s, struct turn *turn, struct
             continue;
         }
         message_encode(&w, &question);
-        for (int copies = rings_are_lossy(&s->detector->membership->rings, turn) ? 2 : 1; copies > 0; copies--) {
+        for (int copies = conditions_hold(turn, WHEN_LOSSY) ? 2 : 1; copies > 0; copies--) {
             packing_send(turn, &members_at(m, slots[i])->identity->address, writer_bytes(&w), false);
         }
         c->asked[c->asked_count++] = slots[i];

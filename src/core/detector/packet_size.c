@@ -130,7 +130,7 @@ void packet_size_on_round(struct detector *d, struct turn *turn)
         p->retry_at = turn->now + RETRY_US;
         begin_test(d, turn, p->limited_by, 0);
     } else if (p->rounds == 0 && turn->large_to.size > 0 && p->known_count < PACKET_SIZE_KNOWN && detection_surveys(turn->options) &&
-               !rumors_are_of_a_crowd(turn)) {
+               !conditions_hold(turn, WHEN_CROWD)) {
         uint32_t slot = choose_member(d, turn, p);
         if (slot != MEMBERS_NONE) {
             begin_test(d, turn, slot, p->limit);

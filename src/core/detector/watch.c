@@ -239,7 +239,7 @@ void watch_on_timer(struct watch *w, struct turn *turn, uint32_t number)
     if (w->detector->members->is_leaving) {
         return;
     }
-    if (rumors_are_in_lull(turn) || (turn->rumors->calm_at > 0 && turn->now < turn->rumors->calm_at + CALM_US)) {
+    if (conditions_hold(turn, WHEN_LULL) || (turn->conditions->calm_at > 0 && turn->now < turn->conditions->calm_at + CALM_US)) {
         look_soon(w, turn, CALM_US);
         return;
     }

@@ -7,19 +7,13 @@
 #define HEARSAY_MEMBERSHIP_ABILITIES_H
 
 #include "core/membership/claims.h"
+#include "core/wire/ability_bits.h"
 
 #define HEARSAY_CAN_WATCH 0x800u /* keeps monitoring connections open, and checks connections for others */
 #define HEARSAY_CAN_TUNNEL 0x40000u /* takes datagrams over TCP */
 
 #define ABILITIES_MORE_FROM 19 /* bits 19 to 23 are kept for each member, whatever they mean */
 #define ABILITIES_MORE (0x1fu << ABILITIES_MORE_FROM)
-#define HEARSAY_CAN_REPAIR 0x200000u /* compares facts, numbers its events, and introduces itself on links */
-#define HEARSAY_TAKES_OFFERS 0x400000u /* asks for offered user events, and needs no repeated copies */
-#define HEARSAY_CAN_RINGS 0x800000u /* passes news and writes on to its successors */
-#define HEARSAY_KNOWS_SITES 0x1000000u /* orders its rings by site; not kept */
-#define HEARSAY_COMPARES_GONE 0x2000000u /* its probes sum up the members that went lately; not kept */
-#define HEARSAY_TELLS_LIFE 0x4000000u /* its claims have a life, and it takes reliable messages; kept as that life */
-#define HEARSAY_SHORT_COORDINATES 0x10000000u /* reads coordinates of single precision in acks */
 
 /* The detector sends the questions. */
 struct abilities {

@@ -4,6 +4,8 @@
  */
 #include "core/membership/site_map.h"
 
+#include "core/spread/conditions.h"
+
 #include "core/wire/serf_message.h"
 
 #define SITE_SEED 23 /* part of the wire format: all nodes must order the sites alike */
@@ -197,9 +199,15 @@ static struct site_census *current_census(struct site_map *map, const struct mem
     return census;
 }
 
+/* Members that lack our rings depend on random copies, so partners are chosen anywhere while these are near. */
+static bool are_sites_ignored(const struct turn *turn)
+{
+    return features_rings(turn->options) && conditions_peer_lacks(turn, LACKS_RINGS);
+}
+
 bool site_map_admits(struct site_map *map, const struct members *m, struct turn *turn, uint32_t slot, enum site_budget budget)
 {
-    if (map->tag == 0 || turn->now < map->ignored_until || site_map_is_near(map, m, slot)) {
+    if (map->tag == 0 || are_sites_ignored(turn) || site_map_is_near(map, m, slot)) {
         return true;
     }
     const struct site_census *census = current_census(map, m, turn);

@@ -17,7 +17,6 @@ struct site_census;
 
 struct site_map {
     uint64_t tag;               /* a hash of the tag's name; 0 = there are no sites */
-    uint64_t ignored_until;     /* partners are chosen anywhere until then */
     struct site_census *census; /* follows the members within a second; NULL = none yet */
 };
 

@@ -224,7 +224,9 @@ static void rounds_go_on(struct large_events *l, struct turn *turn)
 /* Tells a few at once that we have it; the rounds tell more, and those of whom it is only now learned that they can. */
 static void announce(struct large_events *l, struct turn *turn, const struct large_event *e)
 {
-    tell_some(l, turn, e->data, (rumors_limit(turn) + 1) / 2, e->from);
+    if (route_for(TRAFFIC_LARGE_EVENT, turn).adds_random) {
+        tell_some(l, turn, e->data, (rumors_limit(turn) + 1) / 2, e->from);
+    }
 }
 
 /* Asks distrusted members for what no other member has delivered meanwhile. */

@@ -25,9 +25,7 @@ struct event_flow {
     struct timer timer, repeat;
     struct ring_links links; /* those whom we tell first */
     uint64_t sent_at;
-    uint64_t mixed_until; /* a member without numbers has shown itself */
-    uint64_t rides_until; /* a member had to ask for events */
-    uint64_t tokens_at;   /* the rate: the bucket is full again at this instant */
+    uint64_t tokens_at; /* the rate: the bucket is full again at this instant */
 };
 
 void event_flow_init(struct event_flow *f);
@@ -48,15 +46,5 @@ void event_flow_send_offer(const struct membership *b, struct turn *turn, uint32
 void event_flow_on_wanted(struct event_flow *f, const struct membership *b, struct turn *turn, uint32_t slot, struct hearsay_bytes ids);
 /* Makes the timer fire at this instant, unless it is set. */
 void event_flow_wake(struct event_flow *f, struct turn *turn, uint64_t at);
-/* A member has asked for events that it missed. */
-void event_flow_on_asked(struct event_flow *f, const struct turn *turn);
-/* A ping or an ack of a member has shown these abilities. */
-void event_flow_on_able(struct event_flow *f, const struct turn *turn, uint32_t abilities);
-
-/* Does this node have to serve members without numbers? */
-static inline bool event_flow_is_mixed(const struct event_flow *f, const struct turn *turn)
-{
-    return !features_repair(turn->options) || turn->now < f->mixed_until;
-}
 
 #endif

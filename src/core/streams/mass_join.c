@@ -4,7 +4,7 @@
  */
 #include "core/streams/mass_join.h"
 
-#include "core/spread/rumors.h"
+#include "core/spread/conditions.h"
 
 #define JOINS_ENOUGH 32u /* within the next time begin a mass join */
 #define JOINS_WINDOW_US 300000u
@@ -26,13 +26,13 @@ void mass_join_on_request(struct mass_join *m, const struct turn *turn)
 bool mass_join_is_under_way(const struct mass_join *m, const struct turn *turn)
 {
     return m->joins >= JOINS_ENOUGH && turn->now - m->joined_at < JOINS_OVER_US + turn->population * JOINS_MEMBER_US &&
-           turn->now - m->began_at < LULL_MOST_US && !rumors_reach_other_programs(turn);
+           turn->now - m->began_at < LULL_MOST_US && !conditions_hold(turn, WHEN_OTHER_PROGRAM);
 }
 
 static void extend_lull(const struct mass_join *m, struct turn *turn)
 {
     uint64_t until = turn->now + LULL_US;
-    rumors_keep_lull(turn, until < m->lull_limit_at ? until : m->lull_limit_at);
+    conditions_keep_lull(turn, until < m->lull_limit_at ? until : m->lull_limit_at);
 }
 
 void mass_join_begin_lull(struct mass_join *m, struct turn *turn)
@@ -46,12 +46,12 @@ void mass_join_begin_lull(struct mass_join *m, struct turn *turn)
 
 void mass_join_prolong_lull(const struct mass_join *m, struct turn *turn)
 {
-    if (rumors_are_in_lull(turn)) {
+    if (conditions_hold(turn, WHEN_LULL)) {
         extend_lull(m, turn);
     }
 }
 
 bool mass_join_was_lately(const struct turn *turn)
 {
-    return turn->rumors->lull_until != 0 && turn->now < turn->rumors->lull_until + LULL_MOST_US;
+    return turn->conditions->lull_until != 0 && turn->now < turn->conditions->lull_until + LULL_MOST_US;
 }

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Turns evidence into conditions. Each piece of evidence counts for a while, because nobody tells a node that a condition has ended.
+ */
+#include "core/spread/conditions.h"
+
+#include "core/wire/ability_bits.h"
+
+#define OLDER_PEER_US 60000000U
+#define MISSED_US 60000000U
+#define LOSSY_PROBES 10       /* a loss counts for so many probe intervals */
+#define USUAL_PACKET_RATE 200 /* at this eager_packets_per_second, event_bytes_per_second alone paces events */
+#define LARGE_CLUSTER 200     /* a smaller crowd meets sooner if all joins are gossiped */
+#define CROWD_WINDOW_US 1000000U
+#define CROWD_CALM_US 400000U   /* a crowd is over when nobody has joined for so long … */
+#define CROWD_MOST_US 10000000U /* … or when it has lasted for so long */
+
+static unsigned conditions_of_options(const struct hearsay_options *options)
+{
+    unsigned present = WHEN_ALWAYS;
+    if (!options->eager) {
+        present |= WHEN_EAGER_OFF;
+    }
+    if (!features_rings(options)) {
+        present |= WHEN_RINGS_OFF;
+    }
+    if (options->eager_packets_per_second < USUAL_PACKET_RATE) {
+        present |= WHEN_LOW_RATE;
+    }
+    return present;
+}
+
+static unsigned conditions_of_network(const struct turn *turn)
+{
+    const struct conditions *c = turn->conditions;
+    unsigned present = 0;
+    if (turn->now < c->lossy_until) {
+        present |= WHEN_LOSSY;
+    }
+    if (turn->now < c->missed_until) {
+        present |= WHEN_MISSED;
+    }
+    if (turn->far_us > 0 && !c->has_sites) {
+        present |= WHEN_FAR;
+    }
+    return present;
+}
+
+static unsigned conditions_of_peers(const struct turn *turn)
+{
+    unsigned present = 0;
+    if (conditions_peer_lacks(turn, LACKS_OFFERS)) {
+        present |= WHEN_OTHER_PROGRAM;
+    }
+    if (conditions_peer_lacks(turn, LACKS_NUMBERS) || !features_repair(turn->options)) {
+        present |= WHEN_WITHOUT_NUMBERS;
+    }
+    if (conditions_peer_lacks(turn, LACKS_RINGS)) {
+        present |= WHEN_WITHOUT_RINGS;
+    }
+    return present;
+}
+
+static bool is_crowd_coming(const struct turn *turn)
+{
+    return turn->now < turn->conditions->calm_at && turn->population > CONDITIONS_SMALL_CLUSTER && features_adapt_to_load(turn->options);
+}
+
+static unsigned conditions_of_size(const struct turn *turn)
+{
+    bool may_rely_on_lists = !conditions_peer_lacks(turn, LACKS_OFFERS);
+    unsigned present = 0;
+    if (turn->population <= CONDITIONS_SMALL_CLUSTER) {
+        present |= WHEN_SMALL;
+    }
+
+    if (is_crowd_coming(turn)) {
+        present |= WHEN_CROWD;
+        if (turn->population > LARGE_CLUSTER && may_rely_on_lists) {
+            present |= WHEN_MASS_START;
+        }
+    }
+    if (turn->now < turn->conditions->lull_until && may_rely_on_lists) {
+        present |= WHEN_LULL;
+    }
+    return present;
+}
+
+unsigned conditions_present(const struct turn *turn)
+{
+    return conditions_of_options(turn->options) | conditions_of_network(turn) | conditions_of_peers(turn) | conditions_of_size(turn);
+}
+
+/* ---- evidence ---- */
+
+void conditions_on_abilities(struct turn *turn, uint32_t abilities)
+{
+    struct conditions *c = turn->conditions;
+    uint64_t until = turn->now + OLDER_PEER_US;
+    bool knows_sites = (abilities & HEARSAY_KNOWS_SITES) != 0;
+
+    if ((abilities & HEARSAY_TAKES_OFFERS) == 0) {
+        c->lacks_until[LACKS_OFFERS] = until;
+    }
+    if ((abilities & HEARSAY_CAN_REPAIR) == 0) {
+        c->lacks_until[LACKS_NUMBERS] = until;
+    }
+    if ((abilities & HEARSAY_CAN_RINGS) == 0 || knows_sites != c->has_sites) {
+        c->lacks_until[LACKS_RINGS] = until;
+    }
+}
+
+void conditions_on_census(struct turn *turn, bool lacks_life, uint64_t until)
+{
+    turn->conditions->lacks_until[LACKS_LIVES] = lacks_life ? until : 0;
+}
+
+void conditions_on_loss(struct turn *turn)
+{
+    turn->conditions->lossy_until = turn->now + LOSSY_PROBES * turn_ms(turn->options->probe_interval_ms);
+}
+
+void conditions_on_missed(struct turn *turn)
+{
+    turn->conditions->missed_until = turn->now + MISSED_US;
+}
+
+void conditions_on_join(struct turn *turn)
+{
+    struct conditions *c = turn->conditions;
+    if (turn->now - c->counted_since > CROWD_WINDOW_US) {
+        c->counted_since = turn->now;
+        c->joins = 0;
+    }
+    if (++c->joins < CONDITIONS_CROWD_JOINS && !is_crowd_coming(turn)) {
+        return;
+    }
+
+    if (turn->now >= c->calm_at) {
+        c->crowded_since = turn->now;
+    }
+    if (turn->now - c->crowded_since < CROWD_MOST_US) {
+        c->calm_at = turn->now + CROWD_CALM_US;
+    }
+}
+
+void conditions_keep_lull(struct turn *turn, uint64_t until)
+{
+    turn->conditions->lull_until = until;
+}

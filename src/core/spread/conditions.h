@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Observes what decides how messages travel: the size of the cluster, loss, distance, mass joins and older peers. The other parts report
+ * their evidence here, and route.h draws the conclusions.
+ */
+#ifndef HEARSAY_SPREAD_CONDITIONS_H
+#define HEARSAY_SPREAD_CONDITIONS_H
+
+#include "core/turn/turn.h"
+
+#define CONDITIONS_SMALL_CLUSTER 32
+#define CONDITIONS_CROWD_JOINS 24 /* within a second */
+
+enum condition {
+    WHEN_ALWAYS = 1 << 0,
+    WHEN_SMALL = 1 << 1, /* at most CONDITIONS_SMALL_CLUSTER members */
+
+    WHEN_EAGER_OFF = 1 << 2, /* by this node's options, as are the next two */
+    WHEN_RINGS_OFF = 1 << 3,
+    WHEN_LOW_RATE = 1 << 4, /* eager_packets_per_second is too low for a flow of events */
+
+    WHEN_LOSSY = 1 << 5,  /* a recent probe lost a datagram */
+    WHEN_MISSED = 1 << 6, /* a member had to ask for events lately */
+    WHEN_FAR = 1 << 7,    /* some members are far away, and no site tag orders the rings */
+
+    WHEN_OTHER_PROGRAM = 1 << 8,   /* Serf or memberlist has spoken lately; they depend on repeated gossip */
+    WHEN_WITHOUT_NUMBERS = 1 << 9, /* this node, or a member that has spoken lately, cannot ask for what it has missed */
+    WHEN_WITHOUT_RINGS = 1 << 10,  /* a member that has spoken lately lacks our rings, or orders them otherwise */
+
+    WHEN_CROWD = 1 << 11,      /* many are joining a cluster that is not small */
+    WHEN_MASS_START = 1 << 12, /* the same in a large cluster of hearsay nodes, where lists tell more for less CPU */
+    WHEN_LULL = 1 << 13,       /* this node is one of the crowd, and waits for its seed's list: see streams/mass_join.h */
+
+    WHEN_LAST = WHEN_LULL
+};
+
+/* What an older peer can lack. */
+enum peer_lack { LACKS_OFFERS, LACKS_NUMBERS, LACKS_RINGS, LACKS_LIVES, PEER_LACKS };
+
+struct conditions {
+    uint64_t lacks_until[PEER_LACKS]; /* until then, some member counts as lacking this */
+    uint64_t lossy_until, missed_until, lull_until;
+    uint64_t counted_since; /* `joins` have come since then */
+    uint32_t joins;
+    uint64_t crowded_since, calm_at; /* the crowd ends at calm_at, unless more join; 0 = there was none */
+    bool has_sites;
+};
+
+/* A set of enum condition. */
+unsigned conditions_present(const struct turn *turn);
+
+/* Does any of these conditions hold? */
+static inline bool conditions_hold(const struct turn *turn, unsigned conditions)
+{
+    return (conditions_present(turn) & conditions) != 0;
+}
+
+/* A ping or an ack of a member has shown these abilities. */
+void conditions_on_abilities(struct turn *turn, uint32_t abilities);
+/* A look at all members has shown whether one of them tells no life. The result holds until then. */
+void conditions_on_census(struct turn *turn, bool lacks_life, uint64_t until);
+/* A datagram to or from a living member was lost. */
+void conditions_on_loss(struct turn *turn);
+/* A member has asked for events that it missed. */
+void conditions_on_missed(struct turn *turn);
+/* A member has joined. */
+void conditions_on_join(struct turn *turn);
+void conditions_keep_lull(struct turn *turn, uint64_t until);
+
+static inline bool conditions_peer_lacks(const struct turn *turn, enum peer_lack lack)
+{
+    return turn->now < turn->conditions->lacks_until[lack];
+}
+
+#endif

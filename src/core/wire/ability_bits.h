@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The abilities that pings and acks announce beyond those of the public header. They are part of the wire format (doc/wire-policy.md).
+ * membership/abilities.h keeps them for each member.
+ */
+#ifndef HEARSAY_WIRE_ABILITY_BITS_H
+#define HEARSAY_WIRE_ABILITY_BITS_H
+
+#define HEARSAY_CAN_REPAIR 0x200000u          /* compares facts, numbers its events, and introduces itself on links */
+#define HEARSAY_TAKES_OFFERS 0x400000u        /* asks for offered user events, and needs no repeated copies */
+#define HEARSAY_CAN_RINGS 0x800000u           /* passes news and writes on to its successors */
+#define HEARSAY_KNOWS_SITES 0x1000000u        /* orders its rings by site; not kept */
+#define HEARSAY_COMPARES_GONE 0x2000000u      /* its probes sum up the members that went lately; not kept */
+#define HEARSAY_TELLS_LIFE 0x4000000u         /* its claims have a life, and it takes reliable messages; kept as that life */
+#define HEARSAY_SHORT_COORDINATES 0x10000000u /* reads coordinates of single precision in acks */
+
+#endif
