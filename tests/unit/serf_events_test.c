@@ -148,10 +148,10 @@ static void an_event_too_large_is_refused_and_takes_no_time(void **state)
     assert_int_equal(events.clock.time, 1);
     assert_int_equal(send(p, "e", bytes_of(payload, 400)), HEARSAY_OK);
     assert_int_equal(events.clock.time, 2);
-    assert_int_equal(events.flow.count, 0); /* we are alone: there is nobody to tell */
+    assert_int_equal(events.flow.queue.count, 0); /* we are alone: there is nobody to tell */
     p->turn.population = 2;
     assert_int_equal(send(p, "e", bytes_of(payload, 400)), HEARSAY_OK);
-    assert_int_equal(events.flow.count, 1);
+    assert_int_equal(events.flow.queue.count, 1);
     events_deinit(&events, &p->memory);
 }
 

@@ -73,7 +73,7 @@ void events_flush(struct events *e, struct membership *b, struct turn *turn);
 /* Events that are still told, or wait for that. */
 static inline uint32_t events_waiting(const struct events *e)
 {
-    return e->flow.count - e->flow.queries + e->waiting_count;
+    return e->flow.queue.count - e->flow.queries + e->waiting_count;
 }
 /* Walks all that are remembered, the oldest Lamport time first, with how they came; start with *position = 0. */
 bool events_next(const struct events *e, uint64_t *position, struct hearsay_hearing *hearing);
