@@ -327,6 +327,41 @@ STORY(news_stays_fast_while_only_some_members_know_of_sites)
     }
 }
 
+static void only_the_personality_is_plain(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c, (void)number;
+    options->personality = HEARSAY_MEMBERLIST;
+    options->delegate_versions[0] = options->delegate_versions[1] = options->delegate_versions[2] = 0;
+}
+
+STORY(a_plain_cluster_of_hearsay_nodes_joins_by_lists_and_still_broadcasts)
+{
+    start_with(c, 20, only_the_personality_is_plain);
+    advance(c, seconds(30));
+    start_apart_with(c, 230, only_the_personality_is_plain);
+    struct host **hosts = story_world(c)->hosts;
+    struct hearsay_target seed = {.address = world_address(hosts[0]->place)};
+    for (unsigned i = 20; i < 250; i++) {
+        expect(c, hearsay_join(hosts[i]->node, host_now(hosts[i]), &seed, 1, false, NULL) == HEARSAY_OK, "it may join");
+        host_drain(hosts[i]);
+        advance(c, ms(3));
+        if (i == 150) {
+            broadcast_message(c, n2, "during");
+        }
+    }
+    expect_converged_within(c, seconds(60));
+
+    uint64_t bytes = 0;
+    for (unsigned i = 150; i < 250; i++) {
+        bytes += hosts[i]->traffic.packet_bytes_out;
+    }
+    expect(c, bytes / 100 < 3000, "a late newcomer sends little, not %llu bytes", (unsigned long long)bytes / 100);
+
+    expect_heard_within(c, seconds(10), from_to(3, 20), "during");
+    broadcast_message(c, n2, "after");
+    expect_heard_within(c, seconds(10), except(n2), "after");
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);

@@ -99,7 +99,8 @@ void conditions_on_abilities(struct turn *turn, uint32_t abilities)
     uint64_t until = turn->now + OLDER_PEER_US;
     bool knows_sites = (abilities & HEARSAY_KNOWS_SITES) != 0;
 
-    if ((abilities & HEARSAY_TAKES_OFFERS) == 0) {
+    /* Only Serf's personality has events to offer. With memberlist's, repair tells a hearsay node from another program. */
+    if ((abilities & (turn->options->personality == HEARSAY_SERF ? HEARSAY_TAKES_OFFERS : HEARSAY_CAN_REPAIR)) == 0) {
         c->lacks_until[LACKS_OFFERS] = until;
     }
     if ((abilities & HEARSAY_CAN_REPAIR) == 0) {
