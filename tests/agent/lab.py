@@ -54,7 +54,16 @@ class Namespace:
 class Lab(Stage):
     def __init__(self):
         super().__init__()
-        self.switch, self.networks = Namespace(self), set()
+        self.switch, self.networks, self.machines, self.has_serf = Namespace(self), set(), [], False
+
+
+def beside_serf(test):
+    """The same test, in which each witness is an agent of Serf."""
+    def variant(lab):
+        lab.has_serf = True
+        test(lab)
+    variant.__name__ = test.__name__ + "_beside_serf"
+    return variant
 
 
 class Machine(Namespace):
@@ -64,6 +73,7 @@ class Machine(Namespace):
         super().__init__(lab)
         self.lab, self.name, self.log, self.data = lab, name, lab.work / f"{name}.log", lab.work / name
         self.process = None
+        lab.machines.append(self)
         for card in cards:
             self.plug(*card.split())
 
@@ -110,8 +120,9 @@ class Machine(Namespace):
     def start_with_data(self, *flags, node=None):
         return self.start("--store", "--data-dir", str(self.data), *flags, node=node)
 
-    def start_serf(self, *flags):
-        self.process = self.spawn("serf", "agent", "-node", self.name, "-retry-interval", "1s", *flags)
+    def start_witness(self, address, *flags):
+        """An agent at a fixed address, with flags that both programs take."""
+        self.process = self.spawn("serf" if self.lab.has_serf else PROGRAM, "agent", "-node", self.name, "-bind", address, *flags)
         return self.await_start()
 
     def runs(self):
@@ -154,6 +165,11 @@ def expect_cluster(addresses):
         within(f"{machine.name} sees {wanted}", lambda: machine.members() == wanted)
 
 
+def expect_no_departure(*machines):
+    for machine in machines:
+        assert machine.logged("EventMemberFailed") + machine.logged("EventMemberLeave") == 0, f"{machine.name} saw a member fail or leave"
+
+
 def run_test(test):
     began = time.monotonic()
     with Lab() as lab:
@@ -161,9 +177,9 @@ def run_test(test):
             test(lab)
         except Exception:
             report = [traceback.format_exc()]
-            for log in sorted(lab.work.glob("*.log")):
-                lines = [line for line in log.read_text(errors="replace").splitlines() if "Accepted client" not in line]
-                report += [f"---- {log.name}", *lines[-20:]]
+            for machine in (machine for machine in lab.machines if machine.log.exists()):
+                lines = [line for line in machine.log.read_text(errors="replace").splitlines() if "Accepted client" not in line]
+                report += [f"---- {machine.name}", *lines[-20:], machine.ask("members").stdout]
             print(*report, f"FAILED. Run it again with: {sys.argv[0]} {sys.argv[1]} {test.__name__}", sep="\n", flush=True)
             return False
     print(f"ok {test.__name__} ({time.monotonic() - began:.0f} s)", flush=True)

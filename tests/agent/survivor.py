@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 #
 # An agent restarts and reaches nobody: what it serves after 30 s, as doc/store.md says, and who still serves nothing.
@@ -7,7 +6,7 @@ import signal
 import time
 from pathlib import Path
 
-from lab import Machine, expect_cluster, play, within
+from lab import Machine, expect_cluster, within
 
 FLAGS = ("--consul-addr", "127.0.0.1:8500", "--retry-join", "10.0.0.1", "--retry-join", "10.0.0.2")
 INSTANCES, KEYS = "health/service/web?stale", "kv/app/?recurse&stale"
@@ -103,4 +102,4 @@ def data_on_trial_is_not_served(lab):
     expect_no_stale_answers(a)
 
 
-play([a_survivor_serves_what_it_has, a_new_store_is_not_served, an_evicted_agent_serves_nothing_after_a_restart, data_on_trial_is_not_served])
+TESTS = [a_survivor_serves_what_it_has, a_new_store_is_not_served, an_evicted_agent_serves_nothing_after_a_restart, data_on_trial_is_not_served]

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Members that come and go. A container that is recreated on its volume has a new name, and its predecessor has stopped without a leave.
+ * The agent marks that name as left if it is failed within two minutes of the agent's join. The original of a clone lives on, and is not
+ * touched. This part also warns of the tag hearsay_forget_s where it would keep the halves of a split apart.
+ */
+#ifndef HEARSAY_AGENT_TURNOVER_H
+#define HEARSAY_AGENT_TURNOVER_H
+
+#include "agent/agent.h"
+
+struct turnover {
+    struct agent *agent;
+    unsigned looks_left; /* for the former name */
+    bool has_warned;
+};
+
+void turnover_open(struct turnover *turnover, struct agent *agent);
+
+#endif

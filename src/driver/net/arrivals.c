@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See arrivals.h.
+ */
+#include "driver/net/arrivals.h"
+
+#include "core/base/bytes.h"
+
+uint64_t arrivals_count_refused(const struct hearsay_node *node)
+{
+    const struct hearsay_counters *c = hearsay_counters(node);
+    return c->drop_label + c->drop_plaintext + c->drop_cipher + c->drop_crc + c->drop_lzw + c->drop_nested + c->drop_truncated +
+           c->drop_unknown_type + c->drop_malformed + c->drop_not_for_us + c->drop_stream_bad + c->drop_foreign + c->drop_network;
+}
+
+static bool has_company(const struct hearsay_node *node)
+{
+    struct hearsay_member member;
+    for (size_t position = 0; hearsay_next_member(node, &position, &member);) {
+        if (!member.is_self && (member.status == HEARSAY_ALIVE || member.status == HEARSAY_SUSPECT)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Hosts in different networks may have one address. Then the node talks to itself. A connection does not show its sender's port. */
+static bool is_from_self(const struct arrival_path *path, uint16_t own_port)
+{
+    return address_same_host(&path->from, &path->local) && (path->way != BY_DATAGRAM || path->from.port == own_port);
+}
+
+bool arrivals_note(struct own_address *own, const struct hearsay_node *node, const struct arrival_path *path, uint16_t own_port,
+                   uint64_t now)
+{
+    if (is_from_self(path, own_port) || !has_company(node)) {
+        return false;
+    }
+
+    bool is_at_present = path->local.size == 0 || address_same_host(&path->local, &own->present.address); /* in doubt, it stays */
+    if (!is_at_present) {
+        own_address_note_meeting(own, &path->local, now);
+    } else if (path->way != BY_DIALLED_STREAM) {
+        own_address_note_reached(own);
+    }
+    return !is_at_present && path->way == BY_DIALLED_STREAM;
+}

@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: MIT
+#
+# Members that come and go, and restarts at another address, as doc/cluster.md says. hosts.py runs these.
+import json
+import re
+import shutil
+
+from addresses import join, lan_witness, recipe
+from lab import Machine, expect_cluster, throughout, within
+
+
+def with_service(lab):
+    file = lab.work / "web.json"
+    file.write_text(json.dumps({"services": [{"name": "web", "port": 80}]}))
+    return "--config-file", str(file)
+
+
+def await_name_on_disk(machine, name):
+    file = machine.data / "cluster"
+    within("the data directory has the name", lambda: file.exists() and f"node={name}\n" in file.read_text())
+
+
+def recreated_containers_leave_no_trace(lab):
+    """One is back at once, and the other after the cluster has declared it failed."""
+    w = lan_witness(lab)
+    a, b = (Machine(lab, name, f"eth0 lan 192.168.1.{i}/24") for name, i in (("a", 2), ("b", 3)))
+    for machine in (a, b):
+        machine.start_with_data(*join("192.168.1.1"), *with_service(lab))
+        await_name_on_disk(machine, machine.name)
+    expect_cluster({w: "192.168.1.1", a: "192.168.1.2", b: "192.168.1.3"})
+
+    a.stop()
+    a.start(*a.flags, node="a2")
+    within("a has left", lambda: "a" in w.members("left"))
+    b.stop()
+    within("b has failed", lambda: "b" in w.members("failed") and "b" in a.members("failed"))
+    b.start(*b.flags, node="b2")
+
+    for machine in (w, a, b):
+        within("nobody is failed", lambda: set(machine.members()) == {"w", "a2", "b2"} and not machine.members("failed"))
+    within("no instance is dead", lambda: "2 of 2" in a.run("service", "list"))
+    within("there is no problem", lambda: a.ask("status").returncode == 0)
+
+
+def the_recipe_for_compose_works(lab):
+    """`docker compose up` replaces all containers at once, and they swap their addresses."""
+    def start(machine, command, name):
+        command = re.sub(r"\bn(\d)\b", r"172.18.0.\1", command).replace("/var/lib/hearsay", str(machine.data))
+        machine.start(*command.split(), *with_service(lab) * ("--store" in command), node=name)
+
+    kept, worker = re.findall("command: agent (.*)", recipe("Docker Compose"))
+    agents = [Machine(lab, f"n{i}", f"eth0 compose 172.18.0.{i}/16") for i in (1, 2, 3)]
+    for generation in ("old", "new"):
+        names = {f"{generation}-{machine.name}" for machine in agents}
+        for machine in agents:
+            start(machine, kept, f"{generation}-{machine.name}")
+        for machine in agents:
+            await_name_on_disk(machine, f"{generation}-{machine.name}")
+            within("only the new ones are there", lambda: set(machine.members()) == names and not machine.members("failed"))
+            within("each has one instance", lambda: "3 of 3" in machine.run("service", "list"))
+            within("there is no problem", lambda: machine.ask("status").returncode == 0)
+        if generation == "old":
+            for machine in agents:
+                machine.process.terminate()
+            for i, machine in enumerate(agents, 1):
+                machine.process.wait()
+                machine.shell(f"ip address flush dev eth0; ip address add 172.18.0.{i % 3 + 1}/16 dev eth0; ip neighbour flush all")
+
+    machine = Machine(lab, "worker", "eth0 compose 172.18.0.4/16")
+    start(machine, worker, "worker")
+    within("the worker is there", lambda: "worker" in agents[0].members())
+    machine.stop()
+    within("it has left", lambda: "worker" in agents[0].members("left"))
+
+
+def the_original_of_a_clone_keeps_its_place(lab):
+    w = lan_witness(lab)
+    a, b = (Machine(lab, name, f"eth0 lan 192.168.1.{i}/24") for name, i in (("a", 2), ("b", 3)))
+    a.start_with_data(*join("192.168.1.1"), *with_service(lab))
+    await_name_on_disk(a, "a")
+    a.stop()
+    shutil.copytree(a.data, b.data)
+    a.start(*a.flags)
+    b.start_with_data(*join("192.168.1.1"))
+    everybody = {w: "192.168.1.1", a: "192.168.1.2", b: "192.168.1.3"}
+    expect_cluster(everybody)
+    throughout(4, "the original stays", lambda: "a" in w.members())
+
+    a.stop()
+    within("the stopped original shows as left", lambda: "a" in w.members("left"))
+    a.start(*a.flags)
+    expect_cluster(everybody)
+    within("its service is back", lambda: "1 of 1" in b.run("service", "list"))
+
+
+def the_tag_without_repeated_seeds_gets_a_warning(lab):
+    a, b, c = (Machine(lab, name) for name in "abc")
+    a.start("--tag", "hearsay_forget_s=10")
+    b.start("--tag", "hearsay_forget_s=10", *join("127.0.0.1:1"))
+    assert c.start().logged("hearsay_forget_s") == 0
+    c.run("tags", "--set", "hearsay_forget_s=10")
+    for machine in (a, c):
+        within("it warns", lambda: machine.logged("give it --retry-join") == 1)
+    assert b.logged("give it --retry-join") == 0
+
+
+QUICK = [recreated_containers_leave_no_trace, the_tag_without_repeated_seeds_gets_a_warning]
+SLOW = [the_recipe_for_compose_works, the_original_of_a_clone_keeps_its_place]
+WITNESSED = [recreated_containers_leave_no_trace, the_original_of_a_clone_keeps_its_place]

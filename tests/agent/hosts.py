@@ -1,0 +1,13 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+#
+# Ordinary hosts: several addresses, overlays, containers, and restarts without the cluster. These tests mostly wait, so they run side by
+# side. With --long come the slow setups, and each setup again beside an agent of Serf.
+import addresses
+import containers
+import survivor
+from lab import beside_serf, play
+
+QUICK = [*survivor.TESTS, *addresses.QUICK, *containers.QUICK]
+SLOW = [*addresses.SLOW, *containers.SLOW, *map(beside_serf, [*addresses.WITNESSED, *containers.WITNESSED])]
+play(QUICK, SLOW)
