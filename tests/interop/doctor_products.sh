@@ -83,7 +83,7 @@ server() { # NUMBER FLAGS...
 server 11 -bootstrap-expect 3
 finds few-servers '^warning +no member sees more than 1 living server, so Consul may have no leader' "$net.11:8301"
 server 12 -bootstrap-expect 3 -retry-join "$net.11"
-expect 0 '^2 of 2 members .* they agree' "$net.11:8301"
+finds few-servers '^warning +no member sees more than 2 living servers, so Consul survives fewer failures' "$net.11:8301"
 kill -9 "$pid"
 expect 1 'The process of c12 is gone' "$net.11:8301"
 has_line "$work/out" '.consul force-leave c12' || fail "the remedy is not Consul's"

@@ -357,6 +357,10 @@ static void one_side_that_remembers_is_no_proof_of_a_partition(void **state)
     assert_non_null(strstr(f.at[0].sentence, "has not joined since its start"));
     assert_int_equal(f.at[0].incident, -1);
     expect_kinds("split-brain");
+    PICTURE("AAA", "AAA", "..A");
+    assert_true(advises("`serf join ADDRESS`"));
+    assert_non_null(strstr(f.at[0].sentence, "{n2} knows none of the others"));
+    expect_kinds("views");
 }
 
 static void two_clocks_need_a_third_to_decide(void **state)

@@ -99,6 +99,32 @@ static void compare_states(const struct census *c, struct findings *f)
     }
 }
 
+/* Autopilot soon removes a dead server, which then counts as left. Only the number of servers still shows the loss. */
+static void say_few_servers(const struct census *c, const struct product *p, const char *peers, struct findings *f)
+{
+    bool has_majority = 2 * p->servers > p->servers_expected;
+    const char *result = has_majority ? "survives fewer failures than planned" : "may have no leader";
+    char next[256], list[CENSUS_LIST];
+    snprintf(next, sizeof next, "Run `%s`, and bring the missing servers back or replace them. If fewer are intended, lower bootstrap_expect.",
+             peers);
+    struct finding *one = findings_add(f, has_majority && p->servers >= 3 ? FINDING_NOTE : FINDING_WARNING, "few-servers", next,
+                                       "no member sees more than %zu living server%s, so %s %s", p->servers, p->servers == 1 ? "" : "s",
+                                       product_title(p->kind), result);
+    if (p->servers_expected > 0) {
+        finding_show(one, "bootstrap_expect is %zu", p->servers_expected);
+    }
+
+    uint32_t *left = must(calloc((size_t)c->subject_count + 1, sizeof *left)), count = 0;
+    for (uint32_t s = 0; s < c->subject_count; s++) {
+        left[count] = s;
+        count += c->subjects[s].has_left;
+    }
+    if (count > 0) {
+        finding_show(one, "left, or failed and removed by autopilot: %s", census_list(c, left, count, list));
+    }
+    free(left);
+}
+
 /* Consul and Nomad need a majority of their servers. Gossip tells only how many they began with. */
 static void count_servers(const struct census *c, struct findings *f)
 {
@@ -116,11 +142,8 @@ static void count_servers(const struct census *c, struct findings *f)
 
     const char *peers = best->kind == PRODUCT_CONSUL ? "consul operator raft list-peers" : "nomad operator raft list-peers";
     char next[256];
-    if (2 * best->servers <= best->servers_expected) {
-        snprintf(next, sizeof next, "Run `%s`. If there is no leader, bring the missing servers back; removing them does not help.", peers);
-        finding_show(findings_add(f, FINDING_WARNING, "few-servers", next, "no member sees more than %zu living server%s, so %s may have no leader",
-                                  best->servers, best->servers == 1 ? "" : "s", product_title(best->kind)),
-                     "bootstrap_expect is %zu", best->servers_expected);
+    if (best->servers < best->servers_expected || best->servers == 0) {
+        say_few_servers(c, best, peers, f);
     }
     if (best->founders > 1) {
         snprintf(next, sizeof next, "Compare `%s` on these servers. If they belong to different clusters, give each its own label.", peers);

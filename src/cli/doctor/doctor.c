@@ -20,6 +20,7 @@
 #define PINGS 3
 #define MORE_PINGS 32
 #define PING_WAIT_MS 400
+#define PING_GAP_MS 250
 #define ROUNDS 4 /* at most, a fifth of the timeout or a second apart */
 
 enum { DOCTOR_HEALTHY = 0, DOCTOR_FINDINGS = 1, DOCTOR_BLIND = 2, DOCTOR_AGAIN = -1 };
@@ -186,7 +187,8 @@ static int examine(const struct seeds *seeds, const struct look_rules *rules, bo
 static int run(int count, char **arguments)
 {
     struct hearsay_inspect_options options;
-    struct look_rules rules = {.options = &options, .ping_wait_ms = PING_WAIT_MS, .pings = PINGS, .more_pings = MORE_PINGS};
+    struct look_rules rules = {.options = &options, .ping_wait_ms = PING_WAIT_MS, .ping_gap_ms = PING_GAP_MS,
+                               .pings = PINGS, .more_pings = MORE_PINGS};
     struct seeds seeds = {.count = 0};
     int answer = DOCTOR_BLIND;
     if ((count > 0 ? seeds_resolve(&seeds, count, arguments) : seeds_ask_agent(&seeds)) &&
