@@ -27,6 +27,11 @@ static struct hearsay_bytes fingerprint_key(const void *owner, uint32_t number)
     return bytes_of(&pool->items[number]->fingerprint, KEY_BYTES);
 }
 
+uint64_t pool_ring_place(struct hearsay_bytes name)
+{
+    return bytes_hash(name, RING_SEED);
+}
+
 struct hearsay_pool *pool_create(const struct hearsay_allocator *memory)
 {
     struct hearsay_pool *pool = memory_zeros(memory, sizeof *pool);
@@ -135,7 +140,7 @@ static struct identity *make(struct hearsay_pool *pool, struct hearsay_bytes nam
         return NULL;
     }
     *i = (struct identity){.references = 1, .number = UNSHARED, .address = *address, .name_size = (uint8_t)name.size,
-                           .meta_size = meta.size & 0x3ff, .ring_place = bytes_hash(name, RING_SEED)};
+                           .meta_size = meta.size & 0x3ff, .ring_place = pool_ring_place(name)};
     memcpy(i->versions, versions, 6);
     bytes_copy(i->name, name.data, name.size);
     i->name[name.size] = 0;

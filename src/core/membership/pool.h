@@ -82,4 +82,7 @@ static inline void *pool_note(const struct identity *i)
     return i->meta_size < POOL_NOTE_FROM ? NULL : (char *)(uintptr_t)i->name + i->name_size + 1 + i->meta_size;
 }
 
+/* What identity.ring_place is for a member of this name. */
+uint64_t pool_ring_place(struct hearsay_bytes name);
+
 #endif

@@ -63,6 +63,11 @@ bool site_map_is_tag(const struct site_map *map, struct hearsay_bytes key)
     return (bytes_hash(key, SITE_SEED) | 1) == map->tag;
 }
 
+uint32_t site_map_hash(struct hearsay_bytes site)
+{
+    return site.size == 0 ? 0 : (uint32_t)bytes_hash(site, SITE_SEED) | 1;
+}
+
 static uint32_t read_site(const struct site_map *map, const struct identity *identity)
 {
     struct reader r;
@@ -74,7 +79,7 @@ static uint32_t read_site(const struct site_map *map, const struct identity *ide
         struct hearsay_bytes key = msgpack_get_raw(&r);
         struct hearsay_bytes value = msgpack_get_raw(&r);
         if (!r.is_bad && value.size > 0 && site_map_is_tag(map, key)) {
-            return (uint32_t)bytes_hash(value, SITE_SEED) | 1;
+            return site_map_hash(value);
         }
     }
     return 0;

@@ -24,6 +24,8 @@ void site_map_init(struct site_map *map, const char *tag);
 void site_map_deinit(struct site_map *map, const struct hearsay_allocator *memory);
 
 bool site_map_is_tag(const struct site_map *map, struct hearsay_bytes key);
+/* A hash of the name of a site. It is 0 only for the empty name. */
+uint32_t site_map_hash(struct hearsay_bytes site);
 /* A hash of the member's site. It is 0 if the member has none. */
 uint32_t site_map_site(const struct site_map *map, const struct identity *identity);
 bool site_map_is_near(const struct site_map *map, const struct members *m, uint32_t slot);
