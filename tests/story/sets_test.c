@@ -651,6 +651,59 @@ STORY(wrong_use_of_a_set_is_refused)
     GIVES(c, hearsay_set_answer(AT(p), id, NULL, 0, true), HEARSAY_ERR_NOT_ASKED);
 }
 
+static void grace_of_two_minutes(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c, (void)number;
+    options->set_grace_ms = 120000;
+}
+
+/* Three of four programs hold the set. The third goes, the fourth stands in for it, and a row is deleted. */
+static void delete_beside_a_stand_in(struct story *c, amend_options *amend, bool leaves)
+{
+    prepare(c, 4, 100, UINT64_MAX);
+    start_with(c, 4, amend);
+    for (struct program *p = programs; p < programs + 4; p++) {
+        p->options.replicas = 3;
+    }
+    for (struct program *p = programs; p < programs + 3; p++) {
+        fill(p);
+        open_set(p);
+    }
+    live(c, seconds(15));
+
+    if (leaves) {
+        leave(c, n3);
+        advance(c, seconds(3));
+    }
+    kill_program(&programs[2]);
+    live(c, seconds(10));
+    open_set(&programs[3]);
+    live(c, seconds(5));
+    write_row(&programs[0], 7, true);
+    live(c, seconds(30));
+}
+
+STORY(a_stand_in_keeps_the_tombstones_that_the_other_holders_keep)
+{
+    delete_beside_a_stand_in(c, NULL, false);
+    expect(c, programs[3].table.versions[7] % 2 == 1, "the stand-in has the tombstone");
+    uint64_t rows = stats(&programs[3]).rows_received;
+    live(c, seconds(30));
+    expect(c, stats(&programs[3]).rows_received == rows, "repair is at rest");
+}
+
+STORY(a_grace_time_protects_deletes_from_an_owner_that_left_and_returns)
+{
+    delete_beside_a_stand_in(c, grace_of_two_minutes, true);
+    revive(&programs[2]);
+    live(c, seconds(30));
+    for (struct program *p = programs; p < programs + 4; p++) {
+        expect(c, p->table.versions[7] % 2 == 1, "all have the tombstone");
+    }
+    live(c, seconds(90));
+    expect(c, wrong_rows() == 0, "it goes after the grace time");
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);
