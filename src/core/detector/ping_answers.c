@@ -37,6 +37,9 @@ static void hear_prober(struct arrival *a, const struct message_ping *ping)
         aliases_on_claim(a->detector, a->turn, a->speaker);
     }
 
+    if (a->speaker != MEMBERS_NONE && ping->node.size > 0) {
+        former_self_on_probe(a->detector->streams, a->turn, a->speaker);
+    }
     arrival_learn_abilities(a, a->speaker, ping->abilities);
     troubles_on_ping(a->detector, a->turn, a->speaker, ping, a->from, a->is_tunnelled);
 }

@@ -149,6 +149,17 @@ static void replace_host(struct operation *op)
     machine_start(m);
 }
 
+/* The host has two addresses, and the old one keeps answering. */
+static void restart_at_other_address(struct operation *op)
+{
+    struct machine *m = op->machines[0];
+    cluster_crash(m->seat, false);
+    host_swap_addresses(m->seat->host);
+
+    wait_up_to(op, one_in(op, 2) ? 1 : 10);
+    machine_start(m);
+}
+
 /* As `hearsay evict`: the first query asks for the process's life, and the second names it. */
 static void evict_host(struct operation *op)
 {
@@ -379,6 +390,7 @@ const struct procedure *procedure_draw(struct rng *rng)
         {"restart a host", restart_host, NULL},
         {"let a host leave", leave_host, NULL},
         {"wipe or readdress a host", replace_host, NULL},
+        {"restart a host at its other address", restart_at_other_address, NULL},
         {"evict a host", evict_host, NULL},
         {"start with a wrong key", start_with_wrong_key, NULL},
         {"switch the version", switch_version, NULL},
