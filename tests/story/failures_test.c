@@ -270,6 +270,23 @@ STORY(a_pruned_member_can_join_and_fail_again)
     expect_sees(c, except(n4), n4, DEAD);
 }
 
+STORY(a_tag_lets_a_failed_member_be_forgotten_soon)
+{
+    start(c, 6);
+    set_tag(c, n4, "hearsay_forget_s", "10");
+    set_tag(c, n5, "hearsay_forget_s", "10s");
+    advance(c, seconds(2));
+    crash(c, n4 | n5 | n6);
+    expect_sees_within(c, seconds(15), n1 | n2 | n3, n4 | n5 | n6, DEAD);
+    expect_sees_within(c, seconds(11), n1 | n2 | n3, n4, NONE);
+
+    expect_never_sees_for(c, seconds(90), n1 | n2 | n3, n4, DEAD); /* no state sync brings it back */
+    expect_sees(c, n1 | n2 | n3, n5 | n6, DEAD);
+    restart(c, n4);
+    join(c, n4, n1);
+    expect_sees_within(c, seconds(5), n1 | n2 | n3, n4, ALIVE);
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);
