@@ -687,9 +687,9 @@ STORY(a_stand_in_keeps_the_tombstones_that_the_other_holders_keep)
 {
     delete_beside_a_stand_in(c, NULL, false);
     expect(c, programs[3].table.versions[7] % 2 == 1, "the stand-in has the tombstone");
-    uint64_t rows = stats(&programs[3]).rows_received;
+    uint64_t rows = stats(&programs[3]).rows_in;
     live(c, seconds(30));
-    expect(c, stats(&programs[3]).rows_received == rows, "repair is at rest");
+    expect(c, stats(&programs[3]).rows_in == rows, "repair is at rest");
 }
 
 STORY(a_grace_time_protects_deletes_from_an_owner_that_left_and_returns)
