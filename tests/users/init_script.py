@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""A script runs `hearsay leave`, sleeps for a second, and starts the agent again. A handler that needs 8 s is running."""
+"""A script runs `hearsay leave`, sleeps for a second, and starts the agent again. A handler that needs a minute is running."""
 import time
 
 from scene import Agent, exit_code, expect, lines_of, need, play, soon, timed
@@ -7,7 +7,7 @@ from scene import Agent, exit_code, expect, lines_of, need, play, soon, timed
 
 def user():
     seed = Agent(1).start()
-    agent = Agent(2, "--join", seed.ip, "--event-handler", "user=echo run >>runs; sleep 8").start()
+    agent = Agent(2, "--join", seed.ip, "--event-handler", "user=echo run >>runs; sleep 60").start()
     need("it joins", lambda: len(seed.alive()) == 2 and agent.is_ready())
     seed.run("event", "--coalesce=false", "backup")
     need("the handler runs", lambda: lines_of("runs"))

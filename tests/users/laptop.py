@@ -5,7 +5,7 @@ import subprocess
 import sys
 import time
 
-from scene import Agent, expect, need, play, report, soon, timed
+from scene import Agent, expect, need, play, report, soon
 
 UNSHARE = ["unshare", "--net", *(["--map-root-user"] if os.geteuid() != 0 else [])]
 
@@ -42,8 +42,7 @@ def user():
         need("the server sees the move", lambda: server.alive().get("n2") == address)
         return soon(lambda: laptop.alive().get("n2") == address and laptop.providers("dev") == ["n2"], 15)
 
-    with timed("the moves"):
-        expect("it lists itself and its service after each move", all(moves_to(f"10.9.0.{last}") for last in range(51, 55)))
+    expect("it lists itself and its service after each move", all(moves_to(f"10.9.0.{last}") for last in range(51, 55)))
 
 
 if "HEARSAY_OWN_NET" in os.environ:

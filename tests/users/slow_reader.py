@@ -1,21 +1,17 @@
 # SPDX-License-Identifier: MIT
-"""Eight programs flood one worker with jobs. It reads one every 2 s for 45 s, and then the rest at once."""
+"""Eight programs flood one worker with jobs. It reads one every 2 s until 40 s after the last was sent, and then the rest at once."""
 import threading
-import time
 
 import hearsay
 from scene import NET, PATIENCE_S, expect, need, play, timed
 
-SLOW_S = 45
+SLOW_S = 40
 
 
-def work(worker, taken):
-    slow_until = time.monotonic() + SLOW_S
+def work(worker, hurry):
     for event in worker:
         if event.type == hearsay.EventType.DIRECT_MESSAGE:
-            taken.append(event.sender)
-            if time.monotonic() < slow_until:
-                time.sleep(2)
+            hurry.wait(2)
 
 
 def user():
@@ -25,10 +21,11 @@ def user():
         sender.join(f"{NET}.1")
     need("the worker knows all", lambda: len(worker.members()) == 9)
 
-    taken = []
-    threading.Thread(target=work, args=(worker, taken), daemon=True).start()
+    hurry = threading.Event()
+    threading.Thread(target=work, args=(worker, hurry), daemon=True).start()
     with timed("all jobs"):
         jobs = [sender.send("worker", bytes(100_000)) for _ in range(20) for sender in senders]
+        threading.Timer(SLOW_S, hurry.set).start()
         expect("jobs of 160 that are given up", sum(not job.wait(SLOW_S + PATIENCE_S) for job in jobs), 0)
 
 
