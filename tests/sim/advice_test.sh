@@ -26,12 +26,18 @@ near() { # WHAT PROMISED MEASURED
     awk "BEGIN { exit !($2 >= 0.8 * $3 && $2 <= 1.2 * $3) }" || fail "$need: $1: $2 promised, $3 measured"
 }
 
+is_cheapest() { # KEY: no way that fits sends less than the first
+    tr '{' '\n' <"$work/advice" | sed -n "/\"possible\":true/s/.*\"$1\":\([0-9.]*\).*/\1/p" >"$work/costs"
+    [ "$(sort -n "$work/costs" | head -n 1)" = "$(first "$1" "$work/advice")" ] || fail "$need: not the cheapest of: $(cat "$work/costs")"
+}
+
 # check NODES SECONDS RATE BYTES SITE_LATENCY_MS START [FIRST_SITE FLAGS]: the advice for two sites begins with START.
 check() {
     size=${7:-$(($1 / 2))}
     need="--nodes $1 --within $2s --rate $3 --rumor-bytes $4 --sites $size,$(($1 - size)) --site-latency $5ms ${8:---cheapest}"
     # shellcheck disable=SC2086 # a list of flags
     "$program" sim advise $need >"$work/text" && "$program" sim advise $need --format json >"$work/advice"
+    [ -n "${8:-}" ] || is_cheapest between_sites_bytes_per_s
     head -n 1 "$work/text" | grep -q "^$6" || fail "$need: $(cat "$work/text")"
     tail -n 1 "$work/text" >"$work/agent.json"
     ! grep -q 'numbers\|"store_mode":[0-9]' "$work/agent.json" || fail "$need: people get plain keys and words: $(cat "$work/agent.json")"
@@ -51,7 +57,7 @@ check() {
 check 16 2 2 100 0 'push-pull'
 check 30 2 2 1000 40 'pu'
 check 12 2 100 50 0 'push with'
-check 40 0.3 2 100 0 'pull .*eager copies'
+check 40 0.3 2 100 0 '.*eager copies'
 check 12 2 1 8000 0 'pu'
 grep -q '^  push-pull  *3  *1 s  *on .* defaults' "$work/text" || fail "the defaults are missing: $(cat "$work/text")"
 check 60 2 2 500 40 'pull .*eager copies' 45 '--budget 100kbit'
@@ -66,6 +72,12 @@ for pair in crash:crash switch_off:silence; do
     "$program" sim cluster --nodes 60 --warm --duration 25 --scenario "$work/scenario.json" --format json >"$work/run"
     near "seconds to detect a ${pair#*:}" "$(first "${pair#*:}_detection_s" "$work/advice")" "$(first last_s "$work/run")"
 done
+
+# The way that a small run flatters most is not the cheapest here.
+need='--nodes 40 --within 300ms --rate 2 --cheapest'
+# shellcheck disable=SC2086 # a list of flags
+"$program" sim advise $need --format json >"$work/advice"
+is_cheapest total_bytes_per_s
 
 # Three nodes keep the defaults, which take milliseconds. Only figures from a smaller run are called scaled.
 "$program" sim advise --nodes 3 --within 10ms >"$work/text"
