@@ -121,6 +121,11 @@ tunnel=$!
 within 'the page of n1 is here' sh -c "curl -s http://127.0.0.1:7380/ui/ | grep -q '<title>hearsay'"
 kill $tunnel
 
+# The page of the simulator, from the packages.
+on 1 sh -ec 'timeout 60 hearsay sim play --port 7381 >/root/play.log & trap "kill $!" EXIT
+    curl -sf --retry 30 --retry-connrefused --retry-delay 1 http://127.0.0.1:7381/ | grep -q "<canvas"
+    curl -sf -d "{\"nodes\": 3, \"duration\": 2, \"warm\": true}" http://127.0.0.1:7381/film | grep -q digest' || fail 'sim play does not work'
+
 # The key is root's, over RPC too.
 key=$(cat "$work/over1/root/etc/hearsay/cluster.key")
 on 2 serf keys -list >"$work/out" 2>&1

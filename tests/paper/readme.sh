@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# The figures of the simulator's page are those of a run: readme.sh PROGRAM ROOT. It repeats the commands that the page names, and expects the same
-# rows, the same periods in the text, and the same picture.
+# The figures of the pages on gossip and the simulator are those of a run: readme.sh PROGRAM ROOT. It repeats the commands that they name, and
+# expects the same figures in the text, and the same pictures.
 set -eu
 program=$1 root=$2
 work=$(mktemp -d)
@@ -13,21 +13,47 @@ spread() {
     "$program" sim spread --nodes "$@" --format csv | tail -n +2
 }
 
-spread 10000 --mode push,pull,push-pull --fanout 1,3 --plot "$work/spread.svg" | awk -F, '$3 == 1 && $2 != "pull"' >"$work/runs"
+claims() { # TEXT
+    grep '^|' "$root/doc/gossip.md" | grep -qF -e "$1" || { echo "the table of claims in doc/gossip.md lacks: $1"; exit 1; }
+}
+
+# means NODES FANOUT FILE: the mean rounds of push, pull and push-pull.
+means() {
+    awk -F, -v nodes="$1" -v fanout="$2" '$1 == nodes && $3 == fanout { printf "%.1f ", $11 } END { print "" }' "$3"
+}
+
+spread 10000 --mode push,pull,push-pull --fanout 1,3 --plot "$work/spread.svg" >"$work/runs"
+spread 10,100,1000,10000 --mode push,pull,push-pull --plot "$work/growth.svg" >"$work/sizes"
 spread 1000 --mode push,pull,push-pull --fanout 3 >>"$work/runs"
-[ "$(wc -l <"$work/runs")" -eq 5 ] || { cat "$work/runs"; exit 1; }
-awk -F, '{ printf "| %s, %s, %s | %.1f rounds | %.1f rounds | %d rounds |\n", $1 == 1000 ? "1,000" : "10,000", $2, $3, $18, $11, $14 }' \
-    "$work/runs" >"$work/rows"
-while read -r row; do
-    grep -qF -e "$row" "$root/doc/simulator.md" || { echo "doc/simulator.md has another row than: $row"; exit 1; }
-done <"$work/rows"
-[ "$(grep -c '^| 10*,000, ' "$root/doc/simulator.md")" -eq 5 ] || { echo 'doc/simulator.md has rows that were not measured'; exit 1; }
+means 10000 1 "$work/runs" | { read -r push pull both && claims "$both rounds on average" && claims "Push needs $push."; }
+claims "and $(awk -F, '$2 == "push-pull" && $3 == 1 { print $14 }' "$work/runs") in 99 of 100 runs"
+means 1000 3 "$work/runs" | { read -r push pull both && claims "Push needs $push, pull $pull, and push-pull $both."; }
+means 1000 1 "$work/sizes" | { read -r push pull both && claims "needs $both rounds, pull $pull, and push $push."; }
+
+"$program" sim paper --only swim | awk '/^  first detection/ { printf "%.1f ", $(NF - 2) } END { print "" }' |
+    { read -r few _ many && claims "$few periods among 10 nodes, and $many among 128"; }
+for nodes in 100 ${HEARSAY_LONG:+1000}; do
+    claims "$("$program" sim cluster --nodes "$nodes" --warm --duration 10 | awk '/^per node second/ { printf "sends %.1f packets", $4 }' | grep . || echo none)"
+done
+"$program" sim cluster --nodes 20 --scenario partition-repair | grep '^Merkle repairs' | tr -d , >"$work/repairs"
+awk '{ is_true = $8 > 0 && $8 <= 3 * $3 && $11 < 1000 * $3 } END { exit !is_true }' "$work/repairs" ||
+    { echo "a repair moves more than doc/gossip.md says: $(cat "$work/repairs")"; exit 1; }
+
+# The widest numbers, and every line of the head.
+for flags in '--nodes 1000 --mode push,pull,push-pull,central,broadcast,all-to-all --trials 2' '--nodes 100000 --mode central --trials 1' \
+    '--nodes 50 --mode push --timing timers --loss 0.9999 --trials 1 --incoming-limit 4000000000 --stop feedback-counter:200 --seed 18446744073709551615'; do
+    # shellcheck disable=SC2086 # a list of flags
+    "$program" sim spread $flags >"$work/table"
+    ! grep -E '.{101}' "$work/table" || { echo "these lines of sim spread $flags are wider than 100 columns"; exit 1; }
+done
 
 spread 1000 --mode 'push, push-pull' --fanout 3 --timing timers >"$work/timers"
 text=$(awk -F, '{ at[$2] = sprintf("%.1f", $11) } END { print "after " at["push"] " periods, push-pull after " at["push-pull"] }' "$work/timers")
 tr '\n' ' ' <"$root/doc/simulator.md" | grep -qF -e "$text" || { echo "doc/simulator.md has other periods than: $text"; exit 1; }
 
-cmp "$work/spread.svg" "$root/doc/spread.svg" || { echo 'doc/spread.svg is not what this build draws'; exit 1; }
+for picture in spread.svg growth.svg; do
+    cmp "$work/$picture" "$root/doc/$picture" || { echo "doc/$picture is not what this build draws: run ./dev pictures plots"; exit 1; }
+done
 
 [ -n "${HEARSAY_LONG:-}" ] || exit 0 # the rest takes a minute
 "$program" sim paper --seed 1 --only lifeguard

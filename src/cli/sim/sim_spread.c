@@ -135,8 +135,8 @@ static uint32_t default_trials(uint32_t count)
     return count <= 1000 ? 1000 : count <= 10000 ? 200 : count <= 100000 ? 20 : 3;
 }
 
-/* All combinations, as far as they make a difference. False after saying why. */
-static bool read_settings(struct spread_run *runs, size_t *count)
+/* All combinations, as far as they make a difference: *ways for each size. False after saying why. */
+static bool read_settings(struct spread_run *runs, size_t *count, size_t *ways)
 {
     struct spread_setting common = {.stop = SPREAD_STOP_NEVER};
     enum spread_mode mode[LIST_MAX];
@@ -172,6 +172,7 @@ static bool read_settings(struct spread_run *runs, size_t *count)
             return command_misused("more than %d settings at once", RUNS_MAX);
         }
         runs[(*count)++].setting = s;
+        *ways += i < mode_count * fanout_count;
     }
     return true;
 }
@@ -221,12 +222,12 @@ static bool simulate(struct spread_run *runs, size_t count)
 }
 
 /* Writes the picture. False after saying why. */
-static bool draw(const struct spread_run *runs, size_t count)
+static bool draw(const struct spread_run *runs, size_t count, size_t ways)
 {
     FILE *file = fopen(plot, "w");
     bool is_fine = file != NULL;
     if (is_fine) {
-        spread_plot_write(file, runs, count);
+        spread_plot_write(file, runs, count, ways);
         is_fine = ferror(file) == 0;
         is_fine = fclose(file) == 0 && is_fine;
     }
@@ -238,21 +239,21 @@ static bool draw(const struct spread_run *runs, size_t count)
 
 static int run(void)
 {
-    size_t run_count = 0;
+    size_t run_count = 0, ways = 0;
     struct spread_run *runs = calloc(RUNS_MAX, sizeof *runs);
     if (runs == NULL) {
         return command_fail("out of memory");
     }
-    bool is_fine = read_settings(runs, &run_count);
-    if (is_fine && plot != NULL && run_count > SPREAD_PLOT_MAX) {
-        is_fine = command_misused("--plot: %zu settings are too many for one picture, which shows at most %d", run_count, SPREAD_PLOT_MAX);
+    bool is_fine = read_settings(runs, &run_count, &ways);
+    if (is_fine && plot != NULL && ways > SPREAD_PLOT_MAX) {
+        is_fine = command_misused("--plot: %zu settings are too many for one picture, which shows at most %d", ways, SPREAD_PLOT_MAX);
     }
     int result = is_fine && simulate(runs, run_count) ? EXIT_DONE : EXIT_FAILED;
     if (result == EXIT_DONE) {
         (strcmp(format, "json") == 0  ? spread_report_json
          : strcmp(format, "csv") == 0 ? spread_report_csv
                                       : spread_report_table)(stdout, runs, run_count);
-        result = plot == NULL || draw(runs, run_count) ? EXIT_DONE : EXIT_FAILED;
+        result = plot == NULL || draw(runs, run_count, ways) ? EXIT_DONE : EXIT_FAILED;
     }
     free(runs);
     return result;
@@ -271,7 +272,7 @@ static const struct flag flags[] = {
     {"rounds-max", FLAG_TEXT, &rounds_max, "R", "give a trial up after this many rounds (default 10000)"},
     {"threads", FLAG_TEXT, &threads, "COUNT", "0 = one per processor (default); the figures are the same for any number"},
     {"format", FLAG_TEXT, &format, "table|json|csv", "json: one object per setting, each on a line (default table)"},
-    {"plot", FLAG_TEXT, &plot, "FILE.svg", "draw coverage over rounds, a curve per setting (at most 10), and the busiest node"},
+    {"plot", FLAG_TEXT, &plot, "FILE.svg", "draw who does not know yet, the load, and rounds against nodes (at most 10 lines)"},
     {.name = NULL}};
 
 const struct command command_sim_spread = {

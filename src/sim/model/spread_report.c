@@ -28,72 +28,113 @@ static void print_head(FILE *out, const struct spread_setting *s)
 {
     fprintf(out, "%u trial%s, ", s->trials, s->trials == 1 ? "" : "s");
     fprintf(out, s->has_timers ? "independent timers (1 round = 1 period)" : "synchronous rounds");
-    fprintf(out, ", loss %g", s->loss);
+    fprintf(out, ", loss %g,", s->loss);
+    fputs(s->incoming_limit > 0 || s->stop != SPREAD_STOP_NEVER ? "\n" : " ", out);
     if (s->incoming_limit > 0) {
-        fprintf(out, ", at most %u incoming per round", s->incoming_limit);
+        fprintf(out, "at most %u incoming per round, ", s->incoming_limit);
     }
     if (s->stop != SPREAD_STOP_NEVER) {
-        fprintf(out, ", stop %s:%u", stops[s->stop], s->stop_after);
+        fprintf(out, "stop %s:%u, ", stops[s->stop], s->stop_after);
     }
-    fprintf(out, ", seed %llu\n\n", (unsigned long long)s->seed);
+    fprintf(out, "seed %llu\n", (unsigned long long)s->seed);
 }
 
-static void print_reach(FILE *out, const struct spread_result *r, int share)
+static void print_setting(FILE *out, const struct spread_setting *s)
 {
-    if (r->coverage_share[share] > 0) {
-        fprintf(out, " %6.2f", r->coverage[share]);
-    } else {
-        fprintf(out, " %6s", "-");
-    }
-}
-
-static void print_row(FILE *out, const struct spread_run *run, bool shows_load, bool shows_residue)
-{
-    const struct spread_setting *s = &run->setting;
-    const struct spread_result *r = &run->result;
     char fanout[16] = "-";
     if (is_gossip(s)) {
         snprintf(fanout, sizeof fanout, "%u", s->fanout);
     }
-    fprintf(out, s->has_timers ? "%9u  %-10s %6s  %7.2f %7.2f %7.2f %7.2f " : "%9u  %-10s %6s  %7.2f %7.0f %7.0f %7.0f ", s->nodes,
-            spread_report_mode(s->mode), fanout, r->rounds.mean, r->rounds.p50, r->rounds.p99, r->rounds.max);
-    for (int share = 0; share < 3; share++) {
-        print_reach(out, r, share);
-    }
-    fprintf(out, "  %8.2f %8.2f %12.0f", r->messages.mean, r->payloads.mean, r->messages.mean * s->nodes);
-    if (shows_residue) {
-        fprintf(out, "  %9.3g %8.1f%%", r->residue.mean, 100 * r->complete);
-    }
-    if (shows_load && has_load(s)) {
-        fprintf(out, "  %9.0f %9.0f", r->busiest.mean, r->connections.mean);
-    } else if (shows_load) {
-        fprintf(out, "  %9s %9s", "-", "-");
-    }
-    if (run->has_theory) {
-        fprintf(out, "  %7.2f  %s", run->theory.rounds, run->theory.formula);
-    } else {
-        fprintf(out, "  %7s", "-");
-    }
-    fputc('\n', out);
+    fprintf(out, "%9u  %-10s %6s ", s->nodes, spread_report_mode(s->mode), fanout);
 }
 
+/* A large number loses its decimals, so that the table keeps its width. */
+static void print_cell(FILE *out, int width, int decimals, bool is_known, double value)
+{
+    if (!is_known) {
+        fprintf(out, " %*s", width, "-");
+    } else {
+        fprintf(out, " %*.*f", width, snprintf(NULL, 0, "%.*f", decimals, value) > width ? 0 : decimals, value);
+    }
+}
+
+static void print_times(FILE *out, const struct spread_run *runs, size_t count)
+{
+    fprintf(out, "\n%28s %31s %23s %7s\n", "", "rounds until the last one knows", "rounds until so many", "theory");
+    fprintf(out, "%9s  %-10s %6s  %7s %7s %7s %7s %7s %7s %7s %7s\n", "nodes", "mode", "fanout", "mean", "p50", "p99", "max", "50%", "90%", "99%",
+            "rounds");
+    for (const struct spread_run *run = runs; run < runs + count; run++) {
+        const struct spread_result *r = &run->result;
+        int decimals = run->setting.has_timers ? 2 : 0;
+        print_setting(out, &run->setting);
+        print_cell(out, 7, 2, true, r->rounds.mean);
+        print_cell(out, 7, decimals, true, r->rounds.p50);
+        print_cell(out, 7, decimals, true, r->rounds.p99);
+        print_cell(out, 7, decimals, true, r->rounds.max);
+        for (int share = 0; share < 3; share++) {
+            print_cell(out, 7, 2, r->coverage_share[share] > 0, r->coverage[share]);
+        }
+        print_cell(out, 7, 2, run->has_theory, run->theory.rounds);
+        fputc('\n', out);
+    }
+}
+
+static void print_costs(FILE *out, const struct spread_run *runs, size_t count)
+{
+    fprintf(out, "\n%28s %19s %15s %19s\n", "", "per node", "in all", "busiest node");
+    fprintf(out, "%9s  %-10s %6s  %9s %9s %15s %9s %9s\n", "nodes", "mode", "fanout", "messages", "payloads", "messages", "messages", "partners");
+    for (const struct spread_run *run = runs; run < runs + count; run++) {
+        const struct spread_result *r = &run->result;
+        print_setting(out, &run->setting);
+        print_cell(out, 9, 2, true, r->messages.mean);
+        print_cell(out, 9, 2, true, r->payloads.mean);
+        print_cell(out, 15, 0, true, r->messages.mean * run->setting.nodes);
+        print_cell(out, 9, 0, has_load(&run->setting), r->busiest.mean);
+        print_cell(out, 9, 0, has_load(&run->setting), r->connections.mean);
+        fputc('\n', out);
+    }
+}
+
+static void print_residues(FILE *out, const struct spread_run *runs, size_t count)
+{
+    fprintf(out, "\n%9s  %-10s %6s  %11s %15s\n", "nodes", "mode", "fanout", "never hears", "everybody hears");
+    for (const struct spread_run *run = runs; run < runs + count; run++) {
+        print_setting(out, &run->setting);
+        fprintf(out, " %11.3g %14.1f%%\n", run->result.residue.mean, 100 * run->result.complete);
+    }
+}
+
+/* Names each formula once for each mode. */
+static void print_formulas(FILE *out, const struct spread_run *runs, size_t count)
+{
+    const char *before = "\n";
+    for (const struct spread_run *run = runs; run < runs + count; run++) {
+        bool is_new = run->has_theory;
+        for (const struct spread_run *earlier = runs; is_new && earlier < run; earlier++) {
+            is_new = !earlier->has_theory || earlier->setting.mode != run->setting.mode || strcmp(earlier->theory.formula, run->theory.formula) != 0;
+        }
+        if (is_new) {
+            fprintf(out, "%stheory of %s: %s\n", before, spread_report_mode(run->setting.mode), run->theory.formula);
+            before = "";
+        }
+    }
+}
+
+/* One table for each question, so that all fit 100 columns. */
 void spread_report_table(FILE *out, const struct spread_run *runs, size_t count)
 {
-    bool shows_load = false, shows_residue = false;
+    bool leaves_nodes_out = false;
     for (size_t i = 0; i < count; i++) {
-        shows_load |= has_load(&runs[i].setting);
-        shows_residue |= runs[i].result.complete < 1;
+        leaves_nodes_out |= runs[i].result.complete < 1;
     }
+
     print_head(out, &runs[0].setting);
-    fprintf(out, "%9s  %-10s %6s  %31s  %20s  %17s %12s", "", "", "", "rounds until the last one knows", "rounds until so many", "per node",
-            "in all");
-    fprintf(out, "%s%s  theory\n", shows_residue ? "     never   everybody" : "", shows_load ? "        busiest node" : "");
-    fprintf(out, "%9s  %-10s %6s  %7s %7s %7s %7s  %6s %6s %6s  %8s %8s %12s", "nodes", "mode", "fanout", "mean", "p50", "p99", "max", "50%", "90%",
-            "99%", "messages", "payloads", "messages");
-    fprintf(out, "%s%s  %7s\n", shows_residue ? "      hears      hears" : "", shows_load ? "   messages  partners" : "", "rounds");
-    for (size_t i = 0; i < count; i++) {
-        print_row(out, &runs[i], shows_load, shows_residue);
+    print_times(out, runs, count);
+    print_costs(out, runs, count);
+    if (leaves_nodes_out) {
+        print_residues(out, runs, count);
     }
+    print_formulas(out, runs, count);
 }
 
 static void json_statistic(FILE *out, const char *name, const struct spread_statistic *s)

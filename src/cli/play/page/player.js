@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: MIT
+//
+// Holds the scenario, its runs and the time. The picture is a function of the runs and the time, so pausing and rewinding only set the
+// time. An action edits the scenario, and the simulator films it again. A refused action changes nothing.
+//
+// A scene has:
+//   begin, span, longest   when it begins, how much is filmed at once, and when it ends at the latest
+//   example, background    its scenario, and the faults that Clear keeps
+//   kinds, accepts         which loaded scenarios it can show
+//   variants               the runs that it needs for a scenario
+//   read                   the story of these runs: lines of text, moments to step to, packets to slow down for, and its end
+//   summary, draw          the story at one time, as sentences and as a picture
+//   showSettings, connect  its own controls
+import {reducedMotion} from './pen.js';
+import {Run, countUntil, endOf} from './run.js';
+
+const NETWORK = {warm: true, latency: 0.07, jitter: 0.02}; // so slow that people can see packets
+const FAULTS_MOST = 64;
+const SLOW = 0.12, FAST = 4, QUIET_SPAN = 2, STILL_SPAN = 1.5;
+
+const inMilliseconds = (t) => Math.round(t * 1000) / 1000;
+
+export class Player {
+  now = 0;
+  isPaused = false;
+  jobs = 0; // that wait for the simulator
+  #queue = Promise.resolve();
+  #stillFor = 0;
+
+  // view has draw(), and tell(text, isError) for notices.
+  constructor(view) {
+    this.view = view;
+  }
+
+  get end() {
+    return Math.min(this.story.end, this.scenario.duration);
+  }
+
+  get canGoOn() {
+    return this.story.end > this.scenario.duration && this.scenario.duration < this.scene.longest;
+  }
+
+  get isOver() {
+    return this.now >= this.end && !this.canGoOn;
+  }
+
+  draw() {
+    this.view.draw();
+  }
+
+  // Jobs run one after the other, and the time stands still meanwhile.
+  later(job) {
+    this.jobs++;
+    this.draw();
+    this.#queue = this.#queue.then(job).catch((error) => {
+      this.isPaused = true;
+      this.scene?.showSettings(this.scenario);
+      this.view.tell(error.message, true);
+      if (error.name !== 'Error') reportError(error); // no refusal, but a fault of this page
+    }).finally(() => {
+      this.jobs--;
+      this.draw();
+    });
+  }
+
+  async #film(scene, scenario, from, earlier = []) {
+    const runs = await Promise.all(scene.variants(scenario).map((variant, i) => Run.film(variant.scenario, from, earlier[i])));
+    const story = scene.read(runs), isFilmed = (t) => t >= scene.begin && t <= scenario.duration;
+    story.lines = story.lines.filter((line) => isFilmed(line.t)).sort((a, b) => a.t - b.t);
+    story.moments = story.moments.filter(isFilmed).sort((a, b) => a - b).map((t) => ({t}));
+    Object.assign(this, {scene, scenario, runs, story});
+  }
+
+  // With reduced motion, a scene opens with its result and stands still.
+  async open(scene, scenario) {
+    await this.#film(scene, scenario, scene.begin);
+    scene.showSettings(scenario);
+    this.view.tell('');
+    this.isPaused = reducedMotion.matches;
+    this.now = this.isPaused ? this.story.moments.at(-1)?.t ?? scene.begin : scene.begin;
+  }
+
+  showExample(scene) {
+    this.later(() => this.open(scene, {...NETWORK, duration: scene.begin + scene.span, ...scene.example}));
+  }
+
+  restart(edit) {
+    this.later(() => this.open(this.scene, edit(this.scenario)));
+  }
+
+  // An action in the past drops the faults that have not begun yet.
+  #act(edit) {
+    this.later(async () => {
+      const {scene, scenario} = this, at = inMilliseconds(this.now + 0.002);
+      if (at >= scene.longest) throw new Error('This run has reached its end. Rewind it, or press Clear.');
+
+      const faults = edit(scenario.faults.filter((f) => f.at < at), at);
+      if (faults.length > FAULTS_MOST) throw new Error(`A run has at most ${FAULTS_MOST} faults and writes. Rewind it, or press Clear.`);
+
+      const duration = Math.min(scene.longest, Math.ceil(at + scene.span));
+      await this.#film(scene, {...scenario, faults, duration}, Math.min(at - 0.001, scenario.duration), this.runs);
+      this.view.tell('');
+      this.now = at + 1e-4; // just behind it, however the end of a fault is rounded
+    });
+  }
+
+  add(fault) {
+    this.#act((faults, at) => [...faults, {at, ...fault}]);
+  }
+
+  // Ends the fault if it is going on, and else begins it.
+  toggle(fault) {
+    this.#act((faults, at) => {
+      const going = faults.find((f) => f.fault === fault.fault && f.nodes === fault.nodes && f.others === fault.others && at < endOf(f));
+      if (!going) return [...faults, {at, ...fault}];
+      return faults.map((f) => f === going ? {...f, for: inMilliseconds(at - f.at)} : f);
+    });
+  }
+
+  #filmMore() {
+    this.later(async () => {
+      const {scene, scenario} = this, duration = Math.min(scene.longest, scenario.duration + scene.span);
+      if (this.canGoOn) await this.#film(scene, {...scenario, duration}, scenario.duration, this.runs);
+    });
+  }
+
+  #moveTo(t) {
+    this.now = Math.max(this.scene.begin, Math.min(this.end, t));
+    if (this.isOver) this.isPaused = true;
+    if (this.now >= this.scene.longest) this.view.tell(`A run of this scene ends after ${this.scene.longest - this.scene.begin} s.`);
+    this.draw();
+  }
+
+  seek(t) {
+    this.isPaused = true;
+    this.view.tell('');
+    this.#moveTo(t);
+  }
+
+  #nextMoment() {
+    return this.story.moments[countUntil(this.story.moments, this.now)]?.t;
+  }
+
+  stepForward() {
+    if (this.now >= this.end && this.canGoOn) this.#filmMore();
+    this.seek(this.#nextMoment() ?? this.now + 1);
+  }
+
+  stepBack() {
+    this.seek(this.story.moments[countUntil(this.story.moments, this.now - 1e-7) - 1]?.t ?? this.scene.begin);
+  }
+
+  togglePause() {
+    if (this.isPaused && this.isOver) this.now = this.scene.begin;
+    this.isPaused = !this.isPaused;
+    this.view.tell('');
+    this.draw();
+  }
+
+  // Time slows down while a packet of the story is under way, and hurries while the next moment is far.
+  #pace() {
+    if (this.story.focus.some((p) => p.t - 0.02 <= this.now && this.now < p.arrives + 0.03)) return SLOW;
+    const last = this.story.moments[countUntil(this.story.moments, this.now) - 1]?.t ?? this.scene.begin;
+    return this.#nextMoment() > this.now + QUIET_SPAN && last < this.now - QUIET_SPAN ? FAST : 1;
+  }
+
+  // Lets so many seconds of the user's time pass. With reduced motion, it shows one still picture after the other.
+  advance(seconds) {
+    if (this.isPaused || this.jobs > 0 || !this.story) return;
+
+    if (this.now >= this.end && this.canGoOn) {
+      this.#filmMore();
+    } else if (!reducedMotion.matches) {
+      this.#moveTo(this.now + seconds * this.#pace());
+    } else if ((this.#stillFor += seconds) >= STILL_SPAN) {
+      this.#stillFor = 0;
+      this.#moveTo(this.#nextMoment() ?? this.now + STILL_SPAN);
+    }
+  }
+}
