@@ -315,7 +315,7 @@ def what_cannot_work_is_refused_with_the_reason(stage: Stage) -> None:
         ("PUT", "agent/check/register", {"Name": "x", "TTL": "1s"}, "ServiceID"), ("DELETE", "kv/a//?recurse", "", "'//'"),
         ("PUT", "agent/service/register", {"Name": "x", "Connect": {"Native": True}}, "'Connect'"),
         ("PUT", "agent/service/register", {"Name": "x", "Connect": {"SidecarService": {}}}, "'Connect'"),
-        ("PUT", "agent/service/register", {"Name": "x", "Weights": {"Passing": 5}}, "'Weights'"),
+        ("PUT", "agent/service/register", {"Name": "x", "Weights": {"Passing": -5}}, "'weights'"),
     ]:
         status, text = ask(ip, method, "/v1/" + path, body)
         assert status >= 400 and word in text, (path, status, text)

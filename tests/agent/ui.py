@@ -74,6 +74,7 @@ def services(tab: Tab, n2: Agent) -> None:
         tab.click(f"#service-names tr:has([title={name}]) .status:only-child:not(.troubles *)")
         tab.shows("[aria-selected=true] + tr #instances", "n2", f"{n2.ip}:{80 if name == 'web' else 59}")
         assert tab.each("#instances", "(r => r.top > 0 && r.bottom <= innerHeight)(e.getBoundingClientRect())") == [True]
+    tab.shows("#instances", "weight 1", "weight 99", "standby, in use")
 
 
 def store(tab: Tab, n1: Agent, n2: Agent) -> None:
@@ -196,7 +197,7 @@ def the_page(stage: Stage) -> None:
     checks = [{"ttl": "1h", "initial": "passing"}]
     within("all met", lambda: len(n1.get("/v1/members")) == 4)
     n2.register({"name": "web", "port": 80, "checks": checks}, {"name": "queue", "checks": checks}, *({"name": f"svc-{i}", "port": i} for i in range(60)))
-    n3.register({"name": "web", "port": 80, "tags": ["v1"]})
+    n3.register({"name": "web", "port": 80, "tags": ["v1"], "weights": {"passing": 99}, "standby": True})
     tab = Tab(browser, "about:blank")
     loading(tab, n1)
     members_and_address(tab)

@@ -22,8 +22,11 @@ static void try_definition(const json_t *object)
         for (size_t i = 0; i < d.check_count; i++) {
             extras.checks[i] = (struct extra_check){.id = bytes_of_string(d.checks[i].id), .notes = bytes_of_string(d.checks[i].notes)};
         }
-        struct hearsay_bytes entry = bytes_of(value, extras_write(&extras, 0, value, hearsay_service_value(&service, value)));
+        size_t size = hearsay_service_add_weights(&d.weights, value, hearsay_service_value(&service, value));
+        struct hearsay_bytes entry = bytes_of(value, extras_write(&extras, 0, value, size));
         extras_read(entry, &again);
+        struct hearsay_service_weights weights = hearsay_service_decode_weights(entry);
+        FUZZ_CHECK(weights.passing == d.weights.passing && weights.warning == d.weights.warning && weights.is_standby == d.weights.is_standby);
         FUZZ_CHECK(hearsay_service_decode(entry, &decoded) && bytes_equal(again.host, extras.host) && again.check_count == d.check_count);
     } else {
         FUZZ_CHECK(complaint.text[0] != '\0');
@@ -38,6 +41,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char error[200], *text = must(strndup(size == 0 ? "" : (const char *)data, size));
     json_t *object = json_loads(text, 0, NULL);
     try_definition(object);
+    (void)hearsay_service_decode_weights(bytes_of(data, size));
     struct complaint complaint;
     json_t *spelled = definition_spell_out(object, &complaint); /* as Consul's API does */
     try_definition(spelled);

@@ -383,6 +383,9 @@ static bool read_service(struct definition *d, const json_t *object, struct text
     if (!read_address(d, object, c) || !read_lists(d, object, c) || !read_checks(d, object, ignored, c)) {
         return false;
     }
+    if (!definition_weights(json_object_get(object, "weights"), &d->weights, c) || !read_switch(object, "standby", &d->weights.is_standby, c)) {
+        return false;
+    }
     struct hearsay_service_definition service = definition_service(d);
     uint8_t room[HEARSAY_SERVICE_VALUE_MAX];
     const char *problem = hearsay_service_problem(&service);
@@ -392,7 +395,8 @@ static bool read_service(struct definition *d, const json_t *object, struct text
     memset(room, ' ', 512);
     service.output = (struct hearsay_bytes){room, 512}; /* there must be room for the longest */
     uint8_t value[HEARSAY_SERVICE_VALUE_MAX];
-    size_t size = hearsay_service_value(&service, value), for_host = d->host == NULL ? 0 : strlen(d->host) + 128; /* and the detail */
+    size_t size = hearsay_service_add_weights(&d->weights, value, hearsay_service_value(&service, value));
+    size_t for_host = d->host == NULL ? 0 : strlen(d->host) + 128; /* and the detail */
     return (size > 0 && size + for_host <= sizeof value) ||
            definition_complain(c, "name", "service '%s': tags and meta are too long: together they may have about 3,400 bytes", d->name);
 }

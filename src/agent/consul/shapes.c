@@ -67,10 +67,12 @@ void shapes_service(struct call *call, const struct hearsay_service *service, st
     struct extras extras;
     (void)hearsay_service_decode(value, &own);
     extras_read(value, &extras);
+    struct hearsay_service_weights weights = hearsay_service_decode_weights(value);
     json_add(out, FIELDS(field_text(KEY("ID"), service->id), field_text(is_flat ? "ServiceName" : "Service", service->name),
                          field_text(KEY("Address"), extras.host.size > 0 ? extras.host : bytes_of_string(HOST_TEXT(&own.address))),
                          field_uint(KEY("Port"), service->address.port),
-                         field_map(KEY("Weights"), FIELDS(field_uint("Passing", 1), field_uint("Warning", 1))),
+                         field_map(KEY("Weights"), FIELDS(field_uint("Passing", weights.passing), field_uint("Warning", weights.warning))),
+                         FIELD_IF(weights.is_standby, field_bool(KEY("Standby"), true)),
                          field_bool(KEY("EnableTagOverride"), false), FIELD_IF(is_flat, field_str("ServiceKind", ""))));
     instances_put_labels(service, KEY("Tags"), KEY("Meta"), out);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Which instances of a service an answer has, and in which order: healthy, of the wanted family, each place once, near before far, and
- * those about equally near shuffled.
+ * those about equally near shuffled. Where the instances of a tier differ in weight, their weights replace their distances.
  */
 #ifndef HEARSAY_DNS_CHOICE_H
 #define HEARSAY_DNS_CHOICE_H

@@ -221,7 +221,7 @@ static void answer_service(struct reply *reply, struct hearsay_bytes name, struc
                                         .target = &target,
                                         .type = DNS_SRV,
                                         .priority = (uint16_t)(1 + instance->ring),
-                                        .weight = 1,
+                                        .weight = instance->has_weights ? instance->weight : 1,
                                         .port = instance->address.port};
             has_room = !target_name(r, instance, &target) || put(reply, DNS_ANSWER, &record);
         } else {

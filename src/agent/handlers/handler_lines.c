@@ -5,6 +5,7 @@
 #include "agent/handlers/handler.h"
 
 #include "agent/handlers/survivors.h"
+#include "agent/handlers/watcher.h"
 #include "agent/log/log.h"
 #include "core/base/bytes.h"
 
@@ -19,6 +20,39 @@ static bool parse_judge(struct handler *r, const char *line, size_t size)
     return true;
 }
 
+static bool add_watcher(struct handler *r, struct hearsay_bytes word)
+{
+    struct watcher **end = &r->watchers;
+    while (*end != NULL) {
+        end = &(*end)->next;
+    }
+    *end = watcher_create(word);
+    return *end != NULL;
+}
+
+/* Those of watchers stay out of the filter, since streams of RPC share its words, and "*" must not select states. */
+static bool parse_selectors(struct handler *r, const char *list, size_t size)
+{
+    struct text events = {0};
+    bool is_fine = true;
+    for (const char *word = list, *end = list + size, *comma; word <= end && is_fine; word = comma + 1) {
+        comma = memchr(word, ',', (size_t)(end - word));
+        comma = comma == NULL ? end : comma;
+        struct hearsay_bytes selector = bytes_of(word, (size_t)(comma - word));
+        if (watcher_is_selector(selector)) {
+            is_fine = add_watcher(r, selector);
+        } else {
+            is_fine = selector.size > 0 || size == 0;
+            text_printf(&events, "%s%.*s", events.size == 0 ? "" : ",", (int)selector.size, word);
+        }
+    }
+
+    bool has_events = events.size > 0 || r->watchers == NULL;
+    is_fine = is_fine && (!has_events || filter_parse(&r->filter, events.data, events.size));
+    text_deinit(&events);
+    return is_fine;
+}
+
 static struct handler *parse(struct handlers *h, const char *line, char *error, size_t size)
 {
     const char *equals = strchr(line, '=');
@@ -29,14 +63,14 @@ static struct handler *parse(struct handlers *h, const char *line, char *error, 
     r->reader = bytes_hash(bytes_of_string(line), 0) | UINT64_C(1) << 63;
     r->script = equals == NULL ? r->line : r->line + (equals - line) + 1;
     size_t length = equals == NULL ? 0 : (size_t)(equals - line);
-    if ((parse_judge(r, line, length) || filter_parse(&r->filter, line, length)) && r->script[0] != '\0') {
+    if ((parse_judge(r, line, length) || parse_selectors(r, line, length)) && r->script[0] != '\0') {
         return r;
     }
     snprintf(error, size,
              "event handler '%.*s...' must be SCRIPT or EVENT=SCRIPT, where EVENT is member-join, member-leave, member-failed,"
-             " member-update, member-reap, user, user:NAME, query, query:NAME, item, item:NAME, events-missed or *, or several of them "
-             "with commas;"
-             " or judge or judge:NAME",
+             " member-update, member-reap, user, user:NAME, query, query:NAME, item, item:NAME, events-missed, *, service:NAME or"
+             " kv:PREFIX, or several of them with commas;"
+             " or judge or judge:NAME. The NAME of a service is a DNS label, and a PREFIX lies outside _service/",
              (int)strcspn(line, "= \t"), line); /* the rest may contain a password */
     handler_free(r);
     return NULL;
@@ -91,6 +125,8 @@ static void take_over(struct handler **old, struct handler **fresh)
     if (kept->reader != r->reader) {
         event_journal_rename(r->h->journal, kept->reader, r->reader);
         survivors_drop_claim(kept);
+        kept->watchers = r->watchers; /* another script must get the state anew */
+        r->watchers = before.watchers;
     }
     kept->next = r->next, kept->line = r->line, kept->script = r->script, kept->filter = r->filter, kept->reader = r->reader;
     r->line = before.line, r->filter = before.filter;
@@ -123,6 +159,23 @@ bool handlers_set(struct handlers *h, const struct words *lines, char *error, si
     return true;
 }
 
+bool handlers_have_watchers(const struct handlers *h)
+{
+    const struct handler *r = h->first;
+    while (r != NULL && r->watchers == NULL) {
+        r = r->next;
+    }
+    return r != NULL;
+}
+
+bool handlers_check_store(const struct handlers *h, bool has_store, char *error, size_t size)
+{
+    return has_store || !handlers_have_watchers(h) ||
+           TEXT_FAIL(error, size,
+                     "an event handler with service: or kv: needs the shared store: start the agent with --store"
+                     " (package: \"store\": true in /etc/hearsay/settings.json)");
+}
+
 void handlers_visit(const struct handlers *h, void (*visit)(void *context, const char *filter, const char *script), void *context)
 {
     for (const struct handler *r = h->first; r != NULL; r = r->next) {
@@ -133,6 +186,9 @@ void handlers_visit(const struct handlers *h, void (*visit)(void *context, const
         }
         for (size_t i = 0; i < r->filter.words.count; i++) {
             visit(context, r->filter.words.at[i], r->script);
+        }
+        for (const struct watcher *w = r->watchers; w != NULL; w = w->next) {
+            visit(context, w->selector, r->script);
         }
     }
 }

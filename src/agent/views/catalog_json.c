@@ -6,8 +6,9 @@
 
 #include "agent/services/extras.h"
 #include "agent/services/instances.h"
+#include "core/services/weights.h"
 
-static void put_instance(const struct agent *agent, const struct hearsay_service *service, struct text *out)
+void view_instance(const struct agent *agent, const struct hearsay_service *service, struct text *out)
 {
     struct extras extras;
     struct hearsay_service_detail detail = instances_detail(agent, service);
@@ -17,6 +18,10 @@ static void put_instance(const struct agent *agent, const struct hearsay_service
                           field_bool("healthy", service->is_healthy), field_str("state", hearsay_service_state_text(service->state)),
                           field_str("node_status", hearsay_status_text(service->node_status)),
                           FIELD_IF(service->rtt >= 0, field_fixed("rtt_ms", service->rtt * 1000, 3))));
+    struct hearsay_service_weights weights = hearsay_services_weights(agent->catalog, service);
+    json_add(out, FIELDS(field_bool("offered", hearsay_services_is_offered(agent->catalog, service)), field_bool("standby", weights.is_standby),
+                         field_uint("weight", weights_in_state(weights, service->state)),
+                         field_map("weights", FIELDS(field_uint("passing", weights.passing), field_uint("warning", weights.warning)))));
     instances_put_labels(service, "tags", "meta", out);
     json_add(out, FIELDS(field_text("output", service->output), field_uint("since_ms", detail.since_ms), field_text("check", detail.check)));
     extras_read(instances_value(agent, service), &extras);
@@ -27,7 +32,7 @@ static void put_instance(const struct agent *agent, const struct hearsay_service
 static void write_instances(struct agent *agent, struct listing *rows, struct text *out)
 {
     for (struct row row; ops_next_row(agent, rows, out, &row);) {
-        put_instance(agent, &row.service, out);
+        view_instance(agent, &row.service, out);
     }
 }
 

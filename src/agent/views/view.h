@@ -29,6 +29,8 @@ listing_writer view_members, view_store, health_survey;
 void view_spread(const struct spreading *s, struct listing *rows, struct text *out);
 /* {"index":…,"services":[…]}, for RPC too. */
 void view_catalog(const struct agent *agent, const struct catalog_query *query, struct listing *rows, struct text *out);
+/* Appends one instance to an open JSON list. */
+void view_instance(const struct agent *agent, const struct hearsay_service *service, struct text *out);
 /* prometheus.c: Prometheus' text format. accept is the request's header, by which scrapers are known. */
 void view_metrics(const struct agent *agent, const char *names, const char *accept, struct text *out);
 

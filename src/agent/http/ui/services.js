@@ -20,10 +20,14 @@ const rest = (count, most) => (count > most ? make("div", "dim", `and ${count - 
 const worstFirst = (instances) => instances.toSorted((a, b) => STATES.indexOf(stateOf(a)) - STATES.indexOf(stateOf(b)));
 export const reasonOf = (one) => (stateOf(one) === "failed" ? "" : [one.check && `check ${one.check}`, one.output].filter(Boolean).join(": "));
 
-function instanceOf(one, title) {
+const hasWeights = (one) => one.weights.passing !== 1 || one.weights.warning !== 1;
+
+// Beside instances with weights, a weight of 1 is worth showing too.
+function instanceOf(one, title, showsWeight = hasWeights(one)) {
   const tags = [...one.tags, ...Object.entries(one.meta).map(([key, value]) => `${key}=${value}`)];
   return make("div", "instance", badgeOf(one), make("strong", "", title), one.id === one.name ? null : make("span", "", one.id), since(one.since_ms),
     make("span", "dim", endpoint({ addr: one.address, port: one.port })), one.rtt_ms && stateOf(one) !== "failed" ? make("span", "number", milliseconds(one.rtt_ms)) : null,
+    showsWeight ? make("span", "weight", `weight ${one.weight}`) : null, one.standby ? make("span", "standby", one.offered ? "standby, in use" : "standby") : null,
     make("span", "", ...tags.map((tag) => make("span", "tag", tag))), make("div", "cause", ...prose(reasonOf(one))));
 }
 
@@ -45,7 +49,8 @@ function nameRow(service) {
 function instancesRow(instances) {
   const filters = make("div", "chips"), shown = worstFirst(instances).filter((one) => !place.state || stateOf(one) === place.state);
   if (instances.length > 1 || place.state) chips(filters, "state", STATES, instances.map(stateOf), wordOf);
-  const cell = make("td", "", filters, ...shown.slice(0, INSTANCES_MOST).map((one) => instanceOf(one, link(one.node, { member: one.node }))), rest(shown.length, INSTANCES_MOST));
+  const showsWeights = instances.some(hasWeights);
+  const cell = make("td", "", filters, ...shown.slice(0, INSTANCES_MOST).map((one) => instanceOf(one, link(one.node, { member: one.node }), showsWeights)), rest(shown.length, INSTANCES_MOST));
   cell.colSpan = 3;
   cell.id = "instances";
   const row = make("tr", "opened", cell);

@@ -1,0 +1,84 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# What a watching handler costs while other services change. handlers.py PROGRAM handlers [FLAGS]
+# Two agents follow the same 10,000 instances. One has handlers for a service and a prefix, and the other has none.
+import json
+import os
+import subprocess
+import sys
+import time
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Callable
+
+from rows import IS_QUICK, PROGRAM, missed, row
+
+NET = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"
+OWNERS, INSTANCES_EACH = (1, 2, 3, 4), 2500
+PLAIN, WATCHING = 5, 6
+
+
+def call(number: int, *words: str, text: str = "") -> "subprocess.CompletedProcess[str]":
+    return subprocess.run([PROGRAM, *words, "--rpc-addr", f"{NET}.{number}:7373"], input=text, capture_output=True, text=True)
+
+
+def wait_for(what: str, condition: Callable[[], bool]) -> None:
+    deadline = time.monotonic() + 300
+    while not condition():
+        if time.monotonic() > deadline:
+            sys.exit(f"bench handlers: waited 300 s in vain until {what}")
+        time.sleep(0.5)
+
+
+def start(stack: ExitStack, number: int, *flags: str) -> int:
+    address = f"{NET}.{number}"
+    words = f"agent --node n{number} --bind {address} --rpc-addr {address}:7373 --store --join {NET}.1".split()
+    agent = subprocess.Popen([PROGRAM, *words, *flags], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    stack.callback(agent.wait)
+    stack.callback(agent.kill)
+    wait_for(f"n{number} answers", lambda: call(number, "info").returncode == 0)
+    return agent.pid
+
+
+def register(owner: int, numbers: range, port: int) -> None:
+    services = [{"name": f"other-{number % 100}", "id": f"i{number}", "port": port} for number in numbers]
+    call(owner, "service", "register", "--file", "-", text=json.dumps(services)).check_returncode()
+
+
+def count_instances(number: int) -> int:
+    return sum(service["instances"] for service in json.loads(call(number, "service", "list", "--format", "json").stdout)["services"])
+
+
+def cpu_ms(pid: int) -> float:
+    return int(Path(f"/proc/{pid}/schedstat").read_text().split()[0]) / 1e6
+
+
+def compare(what: str, pids: list[int], act: Callable[[int], None]) -> None:
+    """act runs five times a second."""
+    before, began = [cpu_ms(pid) for pid in pids], time.monotonic()
+    for step in range(50 if IS_QUICK else 200):
+        act(step)
+        time.sleep(0.2)
+    plain, watching = ((cpu_ms(pid) - start_ms) / (time.monotonic() - began) for pid, start_ms in zip(pids, before))
+    row(what, "ms/s", watching, "no handler", plain)
+    row("  the difference", "ms/s", watching - plain, limit=0.5)
+
+
+def main() -> None:
+    with ExitStack() as stack:
+        for owner in OWNERS:
+            start(stack, owner)
+        pids = [start(stack, PLAIN), start(stack, WATCHING, "--event-handler", "service:web,kv:config/=true")]
+        call(1, "service", "register", "web").check_returncode()
+        for owner in OWNERS:
+            register(owner, range(INSTANCES_EACH), 80)
+        wait_for("both have all instances", lambda: min(map(count_instances, (PLAIN, WATCHING))) > len(OWNERS) * INSTANCES_EACH)
+        time.sleep(10)  # the gossip about them ebbs away
+
+        compare("CPU beside 10,000 instances at rest", pids, lambda step: None)
+        compare("CPU while 100 of them change each second", pids, lambda step: register(OWNERS[step % len(OWNERS)], range(20), 1000 + step))
+    sys.exit(1 if missed else 0)
+
+
+main()

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Serves the handlers that watch a service or a prefix of the store (handlers/watcher.h). It notices changes by their numbers, waits until
+ * a burst is over and the agent's knowledge is complete, and then reads the state in slices. Changes of other services and keys cost one
+ * lookup.
+ */
+#ifndef HEARSAY_AGENT_DELIVERY_WATCHERS_H
+#define HEARSAY_AGENT_DELIVERY_WATCHERS_H
+
+#include "agent/delivery/dispatch.h"
+
+void watchers_open(struct dispatch *d);
+/* Looks at them soon: a script has ended, or the handlers are new. */
+void watchers_wake(struct dispatch *d);
+/* The agent begins to stop, so the last changes go to their scripts at once. */
+void watchers_flush(struct dispatch *d);
+
+#endif
