@@ -22,7 +22,11 @@ const char *problem_age(const json_t *answer, const json_t *object, const char *
 const char *problem_silence(const json_t *answer, const json_t *member, char out[PROBLEM_TEXT]);
 /* Prints the lines of a text within 100 columns. The cursor is at `column`, and further lines are indented. A `command` stays whole. */
 void problem_print_wrapped(const char *text, int column, int indent);
-/* A new list of the entries under this key that no incident has absorbed. */
-json_t *problem_unexplained(const json_t *answer, const char *key);
+
+enum problem_choice { PROBLEMS_UNEXPLAINED, PROBLEMS_ALL };
+/* A new list of the answer's incidents, problems and silent members, the worst first. Incidents have a "cause", and problems an "id". */
+json_t *problem_statements(const json_t *answer, enum problem_choice choice);
+/* How many of the unexplained statements are worse than a note. */
+size_t problem_count(const json_t *answer);
 
 #endif

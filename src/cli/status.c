@@ -89,17 +89,11 @@ static void print_rest(const json_t *list)
     }
 }
 
-static size_t count_problems(const json_t *status)
-{
-    return json_array_size(json_object_get(status, "problems")) + json_array_size(json_object_get(status, "silent")) +
-           json_array_size(json_object_get(status, "incidents"));
-}
-
 /* To be alone is normal for a cluster of one. */
 static bool is_well(const json_t *status)
 {
     const json_t *first = json_array_get(json_object_get(status, "problems"), 0);
-    return count_problems(status) == (first != NULL && strcmp(PROBLEM_FIELD(first, "id"), "alone") == 0 ? 1U : 0U);
+    return problem_count(status) == (first != NULL && strcmp(PROBLEM_FIELD(first, "id"), "alone") == 0 ? 1U : 0U);
 }
 
 static void print_indented(const char *head, const char *text)
@@ -109,51 +103,86 @@ static void print_indented(const char *head, const char *text)
     }
 }
 
-static void print_incidents(const json_t *status)
+static void print_incident(const json_t *status, const json_t *one)
 {
     char age[16];
-    const json_t *incidents = json_object_get(status, "incidents");
-    for (size_t i = 0; i < rows_of(incidents); i++) {
-        const json_t *one = json_array_get(incidents, i);
-        printf(json_is_true(json_object_get(one, "is_over")) ? "%-8s  %s %s ago\n" : "%-8s  %s for %s\n", PROBLEM_FIELD(one, "severity"),
-               PROBLEM_FIELD(one, "cause"), problem_age(status, one, "since_ms", age));
-        print_indented("", PROBLEM_FIELD(one, "text"));
-        print_indented("", PROBLEM_FIELD(one, "proof"));
-        print_indented("", PROBLEM_FIELD(one, "remedy"));
-    }
-    print_rest(incidents);
+    printf(json_is_true(json_object_get(one, "is_over")) ? "%-8s  %s %s ago\n" : "%-8s  %s for %s\n", PROBLEM_FIELD(one, "severity"),
+           PROBLEM_FIELD(one, "cause"), problem_age(status, one, "since_ms", age));
+    print_indented("", PROBLEM_FIELD(one, "text"));
+    print_indented("", PROBLEM_FIELD(one, "proof"));
+    print_indented("", PROBLEM_FIELD(one, "remedy"));
 }
 
-static json_t *shown_list(const json_t *status, const char *key)
-{
-    return is_whole ? json_incref(json_object_get(status, key)) : problem_unexplained(status, key);
-}
-
-static void print_problems(const json_t *status)
+/* Problems in a row share an equal remedy. next may be NULL. */
+static void print_problem(const json_t *status, const json_t *p, const json_t *next)
 {
     char text[PROBLEM_TEXT], age[16];
-    json_t *problems = shown_list(status, "problems"), *silent = shown_list(status, "silent");
-    for (size_t i = 0; i < rows_of(problems); i++) {
-        const json_t *p = json_array_get(problems, i);
-        printf("%-8s  %s for %s, reported by %s\n", PROBLEM_FIELD(p, "severity"), PROBLEM_FIELD(p, "id"),
-               problem_age(status, p, "since_ms", age), problem_nodes(p, text));
-        print_indented("", PROBLEM_FIELD(p, "text"));
-        if (i + 1 == rows_of(problems) ||
-            !json_equal(json_object_get(p, "remedy"), json_object_get(json_array_get(problems, i + 1), "remedy"))) {
-            print_indented("", PROBLEM_FIELD(p, "remedy"));
+    printf("%-8s  %s for %s, reported by %s\n", PROBLEM_FIELD(p, "severity"), PROBLEM_FIELD(p, "id"),
+           problem_age(status, p, "since_ms", age), problem_nodes(p, text));
+    print_indented("", PROBLEM_FIELD(p, "text"));
+    if (!json_equal(json_object_get(p, "remedy"), json_object_get(next, "remedy"))) {
+        print_indented("", PROBLEM_FIELD(p, "remedy"));
+    }
+}
+
+/* Each sort has its own limit, so that many lost services do not hide their cause. */
+static json_t *shorten(const json_t *statements)
+{
+    json_t *shown = must(json_array());
+    size_t incidents = 0, problems = 0, silent = 0;
+    for (size_t i = 0; i < json_array_size(statements); i++) {
+        json_t *one = json_array_get(statements, i);
+        size_t *count = &silent;
+        if (json_object_get(one, "cause") != NULL) {
+            count = &incidents;
+        } else if (json_object_get(one, "id") != NULL) {
+            count = &problems;
+        }
+        if (++*count <= ROWS_SHOWN || is_whole) {
+            json_array_append(shown, one);
         }
     }
-    print_rest(problems);
+    return shown;
+}
+
+static void print_statements(const json_t *status)
+{
+    char text[PROBLEM_TEXT];
+    json_t *all = problem_statements(status, is_whole ? PROBLEMS_ALL : PROBLEMS_UNEXPLAINED), *shown = shorten(all);
+    if (problem_count(status) == 0) {
+        puts("No problems.");
+    }
+    for (size_t i = 0; i < json_array_size(shown); i++) {
+        const json_t *one = json_array_get(shown, i);
+        if (json_object_get(one, "cause") != NULL) {
+            print_incident(status, one);
+        } else if (json_object_get(one, "id") != NULL) {
+            print_problem(status, one, json_array_get(shown, i + 1));
+        } else {
+            print_indented("silent", problem_silence(status, one, text));
+        }
+    }
+
+    if (json_array_size(all) > json_array_size(shown)) {
+        printf("and %zu more; --all shows them\n", json_array_size(all) - json_array_size(shown));
+    }
     if (number_of(status, "omitted") > 0) {
         printf("%lld more reports did not fit into the list\n", number_of(status, "omitted"));
     }
-    for (size_t i = 0; i < rows_of(silent); i++) {
-        print_indented("silent", problem_silence(status, json_array_get(silent, i), text));
+    putchar('\n');
+    json_decref(shown);
+    json_decref(all);
+}
+
+static size_t count_names(const json_t *instances)
+{
+    json_t *names = must(json_object());
+    for (size_t i = 0; i < json_array_size(instances); i++) {
+        json_object_set_new_nocheck(names, PROBLEM_FIELD(json_array_get(instances, i), "name"), json_null());
     }
-    print_rest(silent);
-    json_decref(problems);
-    json_decref(silent);
-    puts(count_problems(status) == 0 ? "No problems.\n" : "");
+    size_t count = json_object_size(names);
+    json_decref(names);
+    return count;
 }
 
 static void print_services(const json_t *status)
@@ -165,7 +194,8 @@ static void print_services(const json_t *status)
         puts("services  none in trouble");
         return;
     }
-    printf("services  %zu in trouble\n\n", json_array_size(list));
+    printf("services  %zu in trouble, with %zu unhealthy instance%s\n\n", count_names(list), json_array_size(list),
+           json_array_size(list) == 1 ? "" : "s");
     COLUMNS_ADD(&table, "NAME", "NODE", "STATE", "SINCE", "OUTPUT");
     for (size_t i = 0; i < rows_of(list); i++) {
         const json_t *s = json_array_get(list, i);
@@ -180,8 +210,7 @@ static void print_services(const json_t *status)
 static void print_status(const json_t *status)
 {
     const json_t *members = json_object_get(status, "members"), *store = json_object_get(status, "store");
-    print_incidents(status);
-    print_problems(status);
+    print_statements(status);
     printf("agent     %s, %s\n", PROBLEM_FIELD(status, "node"), json_is_true(json_object_get(status, "ready")) ? "ready" : "not ready");
     printf("members   %lld alive, %lld suspect, %lld failed, %lld left\n", number_of(members, "alive"), number_of(members, "suspect"),
            number_of(members, "failed"), number_of(members, "left"));
@@ -189,8 +218,8 @@ static void print_status(const json_t *status)
         puts("store     off");
         return;
     }
-    printf("store     %lld entries, %lld bytes, %s\n", number_of(store, "entries"), number_of(store, "bytes"),
-           json_is_true(json_object_get(store, "durable")) ? "on disk" : "in memory");
+    printf("store     %lld %s, %lld bytes, %s\n", number_of(store, "entries"), number_of(store, "entries") == 1 ? "entry" : "entries",
+           number_of(store, "bytes"), json_is_true(json_object_get(store, "durable")) ? "on disk" : "in memory");
     print_services(status);
 }
 
@@ -224,8 +253,8 @@ const struct command command_status = {
     .summary = "show whether the cluster is healthy, and what is wrong",
     .usage = "status [flags]",
     .text =
-        "  Asks all members what is wrong, and prints each cause with its remedy. Then it shows the members by state, the store and the\n"
-        "  services in trouble. Exit code 0: no problems, 1: problems, or no answer.\n\n"
+        "  Asks all members what is wrong, and prints each cause with its remedy, the worst first. Then it shows the members by state,\n"
+        "  the store and the services in trouble. Exit code 0: no problems, 1: problems, or no answer.\n\n"
         "    hearsay status\n",
     .flags = flags,
     .run_bare = client_run,

@@ -66,6 +66,7 @@ def services(tab: Tab, n2: Agent) -> None:
     tab.shows(TIMELINE, "web on n2 is critical", MARKUP)
     tab.shows("#tile-services", "1 unhealthy")
     tab.click("#tile-services-box")
+    tab.counts("#tile-services.degraded, #service-names .status.degraded", 2)
     tab.shows("#service-names", "web 1 of 2 critical on n2 since", "check ttl: out of memory")
     tab.counts("#service-names .name", 1)
     tab.shows("#service-health", "all 62 unhealthy 1 warning 1 healthy 60")
@@ -113,6 +114,8 @@ def failure(tab: Tab, n1: Agent, n3: Agent) -> None:
     n3.stop(signal.SIGKILL)
     tab.click("#tab-services")
     tab.shows("#problems", "n3", "web")
+    tab.shows("#problems li:first-child", "critical", "Service web")
+    tab.counts("#tile-services.unhealthy", 1)
     tab.shows("#instances", "all 2 node failed 1 critical 1")
     tab.shows("[data-event=member-failed] .diagnosis", "n3")
     assert tab.text("[data-event=member-failed] .diagnosis")[:30] in " ".join(n1.call("why", "n3").stdout.split())
@@ -137,6 +140,8 @@ def screens(tab: Tab) -> None:
             tab.js("scrollTo(0, 0)")
             tab.shoot(f"{screen}-{view}")
             assert tab.js("document.documentElement.scrollWidth") <= width, f"{view} is wider than the {screen}"
+            if (screen, view) == ("phone", "members"):
+                assert tab.each("#problems", "e.scrollHeight <= e.clientHeight") == [True], "the phone hides a problem"
     assert "pwned" not in tab.js("document.title")
 
 
@@ -187,6 +192,24 @@ def a_thousand_members(tab: Tab, stage: Stage) -> None:
     tab.counts("#member-rows tr", 1000)
 
 
+def sites(tab: Tab, stage: Stage) -> None:
+    agents = [Agent(stage, f"s{i}", 10 + i, "--site-tag", "zone", "--tag", f"zone={zone}", "--retry-join", f"{NET}.10").start()
+              for i, zone in enumerate(("fra", "ams", "fra", "ams"))]
+    within("all met", lambda: all(len(each.get("/v1/members")) == 4 for each in agents))
+    tab.open(f"{agents[0].web}/ui/#map")
+    tab.shows(".site-box text", "fra 2 of 2 alive · here", "ams 2 of 2 alive")
+    for lost in agents[1::2]:
+        lost.stop(signal.SIGKILL)
+    tab.counts(".dot.failed", 2)
+    tab.shows(".site-box:first-child text", "ams 0 of 2 alive")
+    inside = "(b => e.cx.baseVal.value < b.x + b.width && e.cy.baseVal.value < b.y + b.height)(document.querySelector('.site.failed').getBBox())"
+    assert (tab.each(".dot.failed", inside), tab.each(".dot.alive", inside)) == ([True] * 2, [False] * 2)
+    tab.shoot("sites")
+    tab.resize(360, 740)
+    tab.shoot("phone-sites")
+    tab.resize(1440, 900)
+
+
 def the_page(stage: Stage) -> None:
     browser = Browser(stage)
     n2 = Agent(stage, "n2", 2, "--tag", "zone=eu").start()
@@ -209,6 +232,7 @@ def the_page(stage: Stage) -> None:
     tab.shows(TIMELINE, "more events", "service-passing, within 10 s")
     silence_and_many_tabs(tab, n1)
     token(tab, stage)
+    sites(tab, stage)
     a_thousand_members(tab, stage)
     assert not browser.errors, browser.errors[:3]
 

@@ -145,7 +145,7 @@ async function refreshStatus() {
   const drops = Object.entries(s.counters).filter(([key]) => key.startsWith("drop_") && !key.endsWith("_duplicate")); // gossip repeats itself, that is no loss
   facts(at("traffic"), {
     suspicions: s.counters.suspicions, "refuted suspicions": s.counters.refutations, conflicts: s.counters.conflicts, pauses: s.counters.pauses,
-    "TCP connections": s.streams, "rumours waiting": list(Object.entries(s.queues)) || "none", dropped: list(drops) || "nothing",
+    "TCP exchanges under way": s.streams, "rumours waiting": list(Object.entries(s.queues)) || "none", dropped: list(drops) || "nothing",
   });
   loaded("node");
   refreshStore(s);

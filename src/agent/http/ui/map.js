@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
 //
 // The map: members by their network coordinates, so that near means a short round trip. Of the eight dimensions the plane shows the two in
-// which members differ most (principal components); rings around this node are round trips.
+// which members differ most (principal components); rings around this node are round trips. With several sites, map_sites.js places them instead.
 
 import { at, brief, endpoint, milliseconds, svg, make, tagsOf } from "./draw.js";
+import { hasSites, layOutSites } from "./map_sites.js";
 
-let placed = [], axes = [], view = { zoom: 1, x: 0, y: 0 }, active = "", chosen = "", onChoose = () => {}, others = new Map();
+let placed = [], axes = [], view = { zoom: 1, x: 0, y: 0 }, active = "", chosen = "", onChoose = () => {}, others = new Map(), isBySite = false;
 const LABELS_MOST = 90, ORDER = ["none", "alive", "leaving", "suspect", "failed"];
 
 // ---- the plane
@@ -48,6 +49,10 @@ function asFar(point, own, rtt) {
 
 function layOut() {
   const box = at("plane"), width = box.clientWidth || 600, height = box.clientHeight || 360;
+  if (isBySite) {
+    const frame = { x: view.x - width * (view.zoom - 1) / 2, y: view.y - height * (view.zoom - 1) / 2, width: width * view.zoom, height: height * view.zoom };
+    return { width, height, sites: layOutSites(placed, frame) };
+  }
   const xs = placed.map((p) => p.at[0]), ys = placed.map((p) => p.at[1]);
   const [left, right, low, high] = [Math.min(...xs), Math.max(...xs), Math.min(...ys), Math.max(...ys)];
   const scale = Math.min((width - 90) / Math.max(right - left, 1e-6), (height - 70) / Math.max(high - low, 1e-6)) * view.zoom;
@@ -83,6 +88,15 @@ function rings({ width, height, scale }, taken) {
     ...ringLabel(own, span * scale, brief(span * 1000), { width, height }, taken)]);
 }
 
+function boxes({ sites }, taken) {
+  return sites.flatMap(({ name, note, status, x, y, width, height }) => {
+    const most = Math.max(2, Math.floor((width - 16) / 6.2)), cut = (text) => (text.length > most ? `${text.slice(0, most - 1)}…` : text);
+    taken.push([x, y, x + width, y + 34]);
+    return svg("g", { class: "site-box" }, svg("rect", { x, y, width, height, rx: 10, class: `site ${status}` }),
+      label(x + 10, y + 17, cut(name), "label strong", "start"), label(x + 10, y + 31, cut(note), "ring-label", "start"));
+  });
+}
+
 function label(x, y, text, className, anchor = "middle") {
   const element = svg("text", { x: x.toFixed(1), y: y.toFixed(1), class: className, "text-anchor": anchor });
   element.textContent = text;
@@ -113,7 +127,7 @@ function labels({ width, height }, taken) {
 }
 
 function draw() {
-  const box = at("plane"), room = layOut(), taken = spots(), circles = rings(room, taken);
+  const box = at("plane"), room = layOut(), taken = spots(), circles = (isBySite ? boxes : rings)(room, taken);
   box.setAttribute("viewBox", `0 0 ${room.width} ${room.height}`);
   const radius = placed.length > 300 ? 3.5 : placed.length > 60 ? 5 : 6.5;
   const dots = placed.map((p, i) => {
@@ -145,14 +159,17 @@ function tip(p) {
 }
 
 export function showMap(members, selected) {
-  const able = members.filter((m) => Array.isArray(m.coordinate) && m.coordinate.length > 1 && m.status !== "left");
+  const staying = members.filter((m) => m.status !== "left");
+  isBySite = hasSites(staying);
+  const able = staying.filter((m) => isBySite || (Array.isArray(m.coordinate) && m.coordinate.length > 1));
+  at("map-meaning").textContent = isBySite ? "Each box is a site, with its usual round trip from this node." : "Distance from this node is the round-trip time.";
   chosen = selected;
   at("map-empty").hidden = able.length >= 2;
   at("map-frame").hidden = able.length < 2;
   at("map-title").textContent = able.length === members.length ? "Map" : `Map (${able.length} of ${members.length} are placed)`;
   if (able.length < 2 || at("map-section").hidden) return;
   able.sort((a, b) => a.self - b.self || ORDER.indexOf(a.status) - ORDER.indexOf(b.status) ); /* trouble lies on top, this node above it */
-  const points = project(able), own = points[able.findIndex((m) => m.self)];
+  const points = isBySite ? [] : project(able), own = points[able.findIndex((m) => m.self)];
   placed = able.map((m, i) => ({ m, at: own ? asFar(points[i], own, m.rtt_ms ?? m.map_ms) : points[i] }));
   others = new Map(placed.map((p) => [p.m.name, p]));
   draw();

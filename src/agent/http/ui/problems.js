@@ -6,6 +6,7 @@ import { read } from "./ask.js";
 import { advice, age, at, link, make, moment, patch, prose, since, troubles } from "./draw.js";
 
 const PATIENCE_MS = 4000; // one request that fails is no silence
+const SEVERITIES = ["critical", "warning", "note"];
 let answeredAt = 0;
 
 function showLink(isLive) {
@@ -42,9 +43,9 @@ function lineOf(problem, members) {
     since(problem.since_ms));
 }
 
-function lineOfIncident({ severity, text, proof, remedy, members, since_ms }) {
+function lineOfIncident({ severity, text, proof, remedy, members: [member], since_ms }, members) {
   return make("li", "", make("span", `status ${severity}`, severity),
-    make("span", "", make("strong", "", ...prose(text)), " ", ...prose(proof), " ", make("span", "dim remedy", ...advice(remedy)), " ", link("Show", { member: members[0] }, "link more")),
+    make("span", "", make("strong", "", ...prose(text)), " ", ...prose(proof), " ", make("span", "dim remedy", ...advice(remedy)), " ", members.some((m) => m.name === member) ? link("Show", { member }, "link more") : null),
     since(since_ms));
 }
 
@@ -65,13 +66,14 @@ export async function refreshProblems(members) {
   const { problems, incidents = [], silent = [], omitted } = await read(`/v1/problems${document.hidden ? "" : "?all"}`); // a hidden tab does not ask the cluster
   const [rest, unheard] = [problems, silent].map((list) => list.filter((one) => one.incident === undefined));
   const notes = [...(omitted > 0 ? [`${omitted} more problems are not shown.`] : []), ...(unheard.length > 0 ? [silenceOf(unheard)] : [])];
-  const shown = [...incidents, ...rest], worst = ["critical", "warning"].find((severity) => shown.some((one) => one.severity === severity)) ?? "none";
+  const shown = [...incidents, ...rest].toSorted((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
+  const count = shown.filter((one) => one.severity !== "note").length, worst = count > 0 ? shown[0].severity : "none";
   noteTroubles(incidents, rest, unheard);
-  patch(at("problem-count"), [`${shown.length || "no"} ${shown.length === 1 ? "problem" : "problems"}`]);
+  patch(at("problem-count"), [`${count || "no"} ${count === 1 ? "problem" : "problems"}`]);
   at("problem-count").className = `badge ${{ critical: "bad", warning: "warn", none: unheard.length > 0 ? "" : "good" }[worst]}`;
   at("problems").hidden = shown.length + notes.length === 0;
   at("problems").className = `notice ${worst}`;
-  patch(at("problems"), [...incidents.map(lineOfIncident), ...rest.map((problem) => lineOf(problem, members)),
+  patch(at("problems"), [...shown.map((one) => (one.cause ? lineOfIncident(one, members) : lineOf(one, members))),
     ...notes.map((note) => make("li", "", make("span", "status none", "unknown"), make("span", "", ...prose(note))))]);
-  return { problems, statements: shown.length };
+  return { problems, statements: count };
 }

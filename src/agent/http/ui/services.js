@@ -10,8 +10,10 @@ const HEALTHS = ["unhealthy", "warning", "healthy"], STATES = ["failed", "critic
 const NAMES_MOST = 1000, INSTANCES_MOST = 200, TROUBLES_MOST = 3;
 let all = [], troubles = new Map(), opened = { name: "", instances: [] };
 
-// Counts, filters and colours all come from these two.
+// Counts, filters and colours all come from these.
 const healthOf = (service) => (service.healthy < service.instances ? "unhealthy" : service.warning > 0 ? "warning" : "healthy");
+const isDown = (service) => service.healthy === 0;
+const colourOf = (service) => (healthOf(service) === "unhealthy" && !isDown(service) ? "degraded" : healthOf(service));
 const stateOf = (instance) => (instance.node_status === "failed" ? "failed" : instance.state);
 
 const wordOf = (state) => (state === "failed" ? "node failed" : state);
@@ -39,7 +41,7 @@ function nameRow(service) {
   const isOpen = service.name === place.service, found = isOpen ? [] : troubles.get(service.name) ?? [];
   const button = link(service.name, { service: isOpen ? "" : service.name, state: "" });
   button.setAttribute("aria-expanded", String(isOpen));
-  const row = make("tr", "", make("td", "name", button), make("td", "", make("span", `status ${healthOf(service)}`, `${service.healthy} of ${service.instances}`)),
+  const row = make("tr", "", make("td", "name", button), make("td", "", make("span", `status ${colourOf(service)}`, `${service.healthy} of ${service.instances}`)),
     make("td", "troubles", ...found.slice(0, TROUBLES_MOST).map(troubleOf), rest(found.length, TROUBLES_MOST),
       service.warning > 0 ? make("span", "status warning", `${service.warning} with a warning`) : null));
   row.setAttribute("aria-selected", String(isOpen));
@@ -64,7 +66,7 @@ export function showServices() {
   if (all === null || place.view !== "services") return;
   const found = all.filter((one) => isFound(`${one.name} ${(troubles.get(one.name) ?? []).map((i) => `${i.node} ${stateOf(i)} ${reasonOf(i)}`).join(" ")}`));
   chips(at("service-health"), "health", HEALTHS, found.map(healthOf));
-  const wanted = found.filter((one) => !place.health || healthOf(one) === place.health).toSorted((a, b) => HEALTHS.indexOf(healthOf(a)) - HEALTHS.indexOf(healthOf(b)));
+  const wanted = found.filter((one) => !place.health || healthOf(one) === place.health).toSorted((a, b) => HEALTHS.indexOf(healthOf(a)) - HEALTHS.indexOf(healthOf(b)) || isDown(b) - isDown(a));
   const shown = wanted.filter((one, i) => i < NAMES_MOST || one.name === place.service), open = shown.findIndex((one) => one.name === place.service);
   patch(at("service-names"), shown.map(nameRow).toSpliced(open + 1, 0, instancesRow(open >= 0 && opened.name === place.service ? opened.instances : [])));
   at("services-none").hidden = all.length > 0;
@@ -73,10 +75,10 @@ export function showServices() {
 
 // The tile counts the services of the worst kind, and leads to them.
 function showTile() {
-  const health = HEALTHS.find((one) => all?.some((service) => healthOf(service) === one)), worst = (all ?? []).filter((one) => healthOf(one) === health);
+  const health = HEALTHS.find((one) => all?.some((service) => healthOf(service) === one)), worst = (all ?? []).filter((one) => healthOf(one) === health).toSorted((a, b) => isDown(b) - isDown(a));
   const count = worst.reduce((sum, one) => sum + one.instances, 0), isWell = !health || health === "healthy";
   at("tile-services").textContent = all === null ? "off" : health ? `${worst.length} ${health}` : "none";
-  at("tile-services").className = `value ${health ?? ""}`;
+  at("tile-services").className = `value ${health ? colourOf(worst[0]) : ""}`;
   at("tile-services-box").classList.toggle("off", all === null);
   at("tile-services-box").dataset.go = JSON.stringify({ view: "services", health: isWell ? "" : health, q: "" });
   at("tile-unwell").textContent = all === null ? "start with --store" : isWell ? `${count} instance${count === 1 ? "" : "s"}` : worst.slice(0, 20).map((one) => one.name).join(", ");
