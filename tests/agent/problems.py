@@ -497,6 +497,87 @@ def an_eviction_names_the_member_that_ordered_it(stage: Stage) -> None:
     within("why names it", lambda: "`hearsay evict` on n1" in b.run("why", "n3"))
 
 
+def a_look_renews_the_facts_about_a_failed_member(stage: Stage) -> None:
+    a, _, c = agent(stage, 1), join(stage, 2), join(stage, 3)
+    c.run("service register", "db", "--port", "5432")
+    within("the service is known", lambda: "db" in a.run("service list"))
+    drop(f"ip daddr {c.ip}")
+    drop(f"ip saddr {c.ip}")
+    c.stop(signal.SIGKILL)
+    within("the host is silent", lambda: incidents(a, "status") == {"host-silent": ["n3"]} and listed(a, "service-down"))
+    assert a.call("status").stdout.startswith("critical  service-down")
+    head = a.run("top", "--once").splitlines()[0]
+    assert "2 problems, see `hearsay status` | critical service-down" in head and head.endswith("symptoms: member-failed"), head
+
+    shell("nft", "flush ruleset")
+    within("the host is back", lambda: "has come back without the agent" in " ".join(a.call("why", "n3").stdout.split()))
+    Agent(stage, "stranger", 3, "--label", "staging").start()
+    within("a stranger has the address", lambda: incidents(a, "status") == {"address-in-use": ["n3"]})
+
+
+def a_stranger_with_another_key_is_not_taken_for_the_member(stage: Stage) -> None:
+    ours, theirs = (("--encrypt", shell(sys.argv[1], "keygen").strip()) for _ in range(2))
+    a, _, c = agent(stage, 1, *ours, "--set", "restart_grace_ms=20000"), join(stage, 2, *ours), join(stage, 3, *ours)
+    within("all know each other", lambda: a.run("members").count("alive") == 3)
+    c.stop(signal.SIGKILL)
+    stranger = Agent(stage, "stranger", 3, *theirs).start()
+    a.call("join", stranger.ip)  # it answers with its own key
+    assert shows(a, "wrong-key")["about"] == stranger.ip
+    within("both causes are named", lambda: incidents(a, "status") == {"address-in-use": ["n3"]})
+
+
+def a_member_with_another_key_that_tries_to_join_is_named(stage: Stage) -> None:
+    ours, theirs = (("--encrypt", shell(sys.argv[1], "keygen").strip()) for _ in range(2))
+    a, _, c = agent(stage, 1, *ours), join(stage, 2, *ours), join(stage, 3, *ours)
+    c.stop(signal.SIGKILL)
+    shows(a, "member-failed")
+    agent(stage, 3, *theirs, "--retry-join", a.ip, "--retry-interval", "1s")
+    within("the key is named", lambda: incidents(a, "status") == {"wrong-key": ["n3"]})
+
+
+def a_frozen_member_gets_one_connection_however_often_somebody_looks(stage: Stage) -> None:
+    a, _, c = agent(stage, 1), join(stage, 2), join(stage, 3)
+    c.process.send_signal(signal.SIGSTOP)
+
+    def knocks() -> int:  # half closed, and still held by n1
+        return shell("ss", "-Htnp", "state", "fin-wait-2", "dst", f"{c.ip}:7946").count(f"pid={a.process.pid},")
+
+    within("n1 has knocked", lambda: incidents(a, "status") == {"frozen": ["n3"]} and knocks() == 1)
+    held = shell("ss", "-Htn", "src", f"{c.ip}:7946").count("\n")
+    assert all(incidents(a, "status") == {"frozen": ["n3"]} for _ in range(5))
+    assert shell("ss", "-Htn", "src", f"{c.ip}:7946").count("\n") <= held
+    c.stop(signal.SIGKILL)
+    within("its end is noticed", lambda: incidents(a, "status") == {"process-gone": ["n3"]})
+
+
+def a_member_that_misses_a_cold_start_is_named(stage: Stage) -> None:
+    a, b, c, d = (join(stage, i, "--data-dir", str(stage.work / f"data{i}")) for i in (1, 2, 3, 4))
+
+    def is_in_book(number: int, name: str) -> bool:
+        book = stage.work / f"data{number}" / "addresses"
+        return book.exists() and f" {name}\n" in book.read_text()
+
+    within("the books are written", lambda: all(is_in_book(i, name) for i in (1, 2) for name in ("n3", "n4")))
+    a.stop(signal.SIGKILL)  # so its book keeps n4
+    d.run("leave")
+    within("n2 has struck n4 out", lambda: not is_in_book(2, "n4"))
+    b.stop(signal.SIGKILL)
+    c.stop(signal.SIGKILL)
+    a.start()
+    b.start()
+    within("n3 is missed", lambda: incidents(a, "status").get("member-missing") == ["n3"])
+    assert a.call("status").returncode == 1 and "refuses connections" in " ".join(a.call("why", "n3").stdout.split())
+    c.start()
+    within("nobody is missed", lambda: "member-missing" not in incidents(a, "status"))
+
+
+def a_throttled_member_is_one_incident(stage: Stage) -> None:
+    a, _, c = agent(stage, 1), join(stage, 2), join(stage, 3)
+    throttle = subprocess.Popen(["sh", "-c", 'while kill -STOP "$0"; do sleep 1.5; kill -CONT "$0"; sleep 0.3; done', str(c.process.pid)])
+    stage.callback(throttle.kill)
+    within("it is named", lambda: list(found := incidents(a, "status")) == ["slow"] and "n3" in found["slow"])
+
+
 def a_refused_network_blames_the_member_with_the_setting(stage: Stage) -> None:
     a, b = agent(stage, 1), join(stage, 2, "--allowed-network", f"{NET}.0/30", "--allowed-network", "127.0.0.1/32")
     join(stage, 9)
@@ -635,6 +716,12 @@ TESTS = [
     a_cut_pair_is_named_and_commands_work,
     a_lost_site_is_one_statement_in_short_lines,
     quick_restarts_are_an_incident,
+    a_look_renews_the_facts_about_a_failed_member,
+    a_frozen_member_gets_one_connection_however_often_somebody_looks,
+    a_member_that_misses_a_cold_start_is_named,
+    a_stranger_with_another_key_is_not_taken_for_the_member,
+    a_member_with_another_key_that_tries_to_join_is_named,
+    a_throttled_member_is_one_incident,
     an_eviction_names_the_member_that_ordered_it,
     a_refused_network_blames_the_member_with_the_setting,
     handlers_and_settings_that_cannot_work_are_reported,

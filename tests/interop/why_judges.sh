@@ -107,7 +107,7 @@ ours h33 33
 ours h32 32 --retry-join "$net.33" --retry-interval 1s
 within "the other cluster is whole" sees 33 h32 alive
 mend
-within "a foreign cluster" why 31 '^h31 reports foreign-cluster: h32 is a member of another cluster' h32
+within "a foreign cluster" why 31 '^h31 reports: h32 is a member of another cluster' h32
 
 # ---- a pause that nobody minds, for nobody asks; and one that is minded, and denied while the suspicion lasts
 # (who never probes has little to do: without a deadline that passes meanwhile it could not know that it was away)

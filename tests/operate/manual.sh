@@ -71,7 +71,7 @@ warnings() { # N: those since the last call
     on "$1" journalctl -q -t hearsay -p warning -o cat --cursor-file=/root/cursor
 }
 busy='member-failed|cpu-starved|not running|paused|overloaded|accused|refuting' # true on a busy machine, where a restart takes seconds
-hurried='has restarted [0-9]+ times without a leave' # true, since this test does all procedures within a minute
+hurried='has restarted [0-9]+ times' # true, since this test does all procedures within a minute
 warned_only_of() { # PATTERN
     for host in 1 2 3; do
         warnings $host | grep -Eiv "$1|$busy|$hurried" >"$work/out" && fail "n$host has a warning that misleads: $(cat "$work/out")"

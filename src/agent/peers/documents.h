@@ -33,6 +33,8 @@ void documents_fetch(struct agent *agent, const char *member, const char *name, 
 /* The same for each other living member. It is called with member NULL at the end. */
 typedef void (*documents_reader)(void *user, const char *member, struct hearsay_bytes content, const char *error);
 void documents_fetch_all(struct agent *agent, const char *name, documents_reader each, void *user);
+/* Calls visit for each member that such a fetch is waiting for. Returns how many members have sent a page. */
+size_t documents_visit_awaited(struct agent *agent, documents_reader each, void (*visit)(struct agent *agent, const char *member));
 void documents_deinit(struct agent *agent);
 
 #endif

@@ -216,3 +216,24 @@ void documents_fetch_all(struct agent *agent, const char *name, documents_reader
     }
     start_fetch(agent, f);
 }
+
+size_t documents_visit_awaited(struct agent *agent, documents_reader each, void (*visit)(struct agent *agent, const char *member))
+{
+    const struct query *q = agent->queries;
+    while (q != NULL && (q->free != abandon_fetch || ((const struct fetch *)q)->each != each)) {
+        q = q->next;
+    }
+    const struct fetch *f = (const struct fetch *)q;
+    if (f == NULL) {
+        return 0;
+    }
+
+    size_t punctual = 0;
+    for (const struct source *s = f->sources; s < f->sources + f->count; s++) {
+        if (owes_page(f, s)) {
+            visit(agent, s->name);
+        }
+        punctual += s->page > 0;
+    }
+    return punctual;
+}

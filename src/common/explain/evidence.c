@@ -32,15 +32,19 @@ enum fact_kind evidence_kind(const char *id)
         [FACT_DISK_FULL] = " disk-full ",
         [FACT_NOT_SAVED] = " file-not-saved ",
         [FACT_STORE] = " store-incomplete store-differs ",
-        [FACT_CLOCK] = " clock-wrong clock-differs clock-skew ",
+        [FACT_CLOCK] = " clock-wrong ",
+        [FACT_SKEW] = " clock-differs clock-skew ",
         [FACT_DATED] = " entries-dated-ahead ",
         [FACT_HANDLER] = " handler-failing ",
         [FACT_OUSTED] = " evicted ",
         [FACT_LINGERS] = " left-but-answers ",
+        [FACT_SHARED] = " address-conflict ",
+        [FACT_REUSED] = " foreign-cluster address-reused ",
+        [FACT_DESCRIPTORS] = " few-descriptors ",
         SIGHTINGS(WORD_OF_SIGHTING)};
     char word[32];
     unsigned kind = snprintf(word, sizeof word, " %s ", id) < (int)sizeof word ? 0 : FACT_OTHER;
-    while (kind < FACT_OTHER && strstr(ids[kind], word) == NULL) {
+    while (kind < FACT_OTHER && (ids[kind] == NULL || strstr(ids[kind], word) == NULL)) {
         kind++;
     }
     return (enum fact_kind)kind;
@@ -86,6 +90,7 @@ void evidence_destroy(struct evidence *e)
     }
     for (uint32_t i = 0; i < e->party_count; i++) {
         free(e->parties[i].name);
+        free(e->parties[i].address);
         free(e->parties[i].host);
         free(e->parties[i].site);
     }
@@ -121,7 +126,8 @@ void evidence_place(struct evidence *e, uint32_t party, const char *address, str
 {
     struct party *p = &e->parties[party];
     const char *colon = address == NULL ? NULL : strrchr(address, ':');
-    if (p->host == NULL && colon != NULL && colon - address < HEARSAY_ADDRESS_TEXT_MAX) {
+    if (p->host == NULL && colon != NULL && strlen(address) < HEARSAY_ADDRESS_TEXT_MAX) {
+        p->address = copy_of(bytes_of_string(address));
         p->host = copy_of(bytes_of(address, (size_t)(colon - address)));
     }
     if (p->site == NULL && site.size > 0 && site.size <= HEARSAY_NAME_MAX) {
@@ -152,6 +158,9 @@ void evidence_merge(struct evidence *e, const struct evidence *other)
     uint32_t *numbers = must(calloc(other->party_count, sizeof *numbers));
     for (uint32_t i = 0; i < other->party_count; i++) {
         numbers[i] = evidence_party(e, other->parties[i].name);
+        if (numbers[i] != NOBODY) {
+            evidence_place(e, numbers[i], other->parties[i].address, bytes_of_string(other->parties[i].site));
+        }
     }
     for (uint32_t i = 0; i < other->fact_count; i++) {
         struct fact fact = other->facts[i];

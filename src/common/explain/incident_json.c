@@ -29,7 +29,7 @@ static void read_sighting(struct evidence *e, uint32_t observer, const json_t *r
                         .total = (uint32_t)number_of(json_array_get(row, 5), UINT32_MAX),
                         .text = text_of(json_array_get(row, 6))};
     if (fact.kind < FACT_ABSENCE && fact.first_ms <= fact.last_ms) {
-        bool is_own = fact.kind == FACT_STARTED || fact.kind == FACT_PAUSED;
+        bool is_own = fact.kind == FACT_STARTED || fact.kind == FACT_PAUSED || fact.kind == FACT_STALLED;
         fact.subject = is_own ? observer : evidence_party(e, text_of(json_array_get(row, 1)));
         evidence_add(e, fact);
     }
@@ -46,16 +46,50 @@ static void read_problem(struct evidence *e, uint32_t observer, const json_t *pr
     }
 }
 
+static void read_address_book(struct evidence *e, uint32_t observer, const json_t *book, int64_t written_ms)
+{
+    const json_t *rows = json_object_get(book, "missing");
+    int64_t dated_ms = written_ms - number_of(json_object_get(book, "age_ms"), AGE_MAX_MS);
+    uint32_t total = (uint32_t)number_of(json_object_get(book, "missing_count"), UINT32_MAX);
+    evidence_add(e, (struct fact){FACT_BOOK, observer, observer, dated_ms, dated_ms, (uint32_t)json_array_size(rows), .total = total});
+
+    for (size_t i = 0; i < json_array_size(rows) && i < FACTS_MAX; i++) {
+        const json_t *row = json_array_get(rows, i);
+        const char *name = text_of(json_array_get(row, 0));
+        uint32_t party = name[0] == '\0' ? NOBODY : evidence_party(e, name);
+        int64_t seen_ms = written_ms - number_of(json_array_get(row, 2), AGE_MAX_MS);
+        if (party != NOBODY) {
+            evidence_place(e, party, text_of(json_array_get(row, 1)), bytes_of("", 0));
+            evidence_add(e, (struct fact){FACT_MISSED, observer, party, seen_ms, seen_ms, .count = 1, .total = 1});
+        }
+    }
+}
+
+static void read_passive_host(struct evidence *e, uint32_t observer, const char *address)
+{
+    char host[HEARSAY_ADDRESS_TEXT_MAX];
+    const char *colon = strrchr(address, ':');
+    if (colon != NULL && snprintf(host, sizeof host, "%.*s", (int)(colon - address), address) > 0) {
+        evidence_add(e, (struct fact){FACT_PASSIVE, observer, evidence_find(e, host), e->now_ms, e->now_ms, .count = 1, .total = 1});
+    }
+}
+
 void evidence_read(struct evidence *e, const char *member, const json_t *document, int64_t written_ms)
 {
     const json_t *problems = json_object_get(document, "problems"), *facts = json_object_get(document, "facts");
-    const json_t *seen = json_object_get(facts, "seen");
+    const json_t *seen = json_object_get(facts, "seen"), *passive = json_object_get(document, "passive_hosts");
     uint32_t observer = evidence_party(e, member), writes = (uint32_t)number_of(json_object_get(facts, "writes"), UINT32_MAX);
     for (size_t i = 0; i < json_array_size(problems) && i < FACTS_MAX && observer != NOBODY; i++) {
         read_problem(e, observer, json_array_get(problems, i), number_of(json_object_get(document, "time_ms"), AGE_MAX_MS), written_ms);
     }
     for (size_t i = 0; i < json_array_size(seen) && i < FACTS_MAX; i++) {
         read_sighting(e, observer, json_array_get(seen, i), written_ms);
+    }
+    for (size_t i = 0; i < json_array_size(passive) && i < FACTS_MAX; i++) {
+        read_passive_host(e, observer, text_of(json_array_get(passive, i)));
+    }
+    if (json_is_object(json_object_get(document, "address_book"))) {
+        read_address_book(e, observer, json_object_get(document, "address_book"), written_ms);
     }
     e->writes = writes > e->writes ? writes : e->writes;
 }

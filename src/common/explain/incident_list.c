@@ -53,6 +53,38 @@ int64_t party_silent_since(const struct evidence *e, uint32_t party)
     return since_ms;
 }
 
+struct tally party_connections(const struct evidence *e, uint32_t party, uint64_t kinds)
+{
+    int64_t from_ms = party_silent_since(e, party) - NEWS_MS;
+    int64_t back_ms = tally_of(e, party, FACTS(BACK) | FACTS(RESTARTED), ANY_TIME).last_ms;
+    return tally_of(e, party, kinds, from_ms > back_ms ? from_ms : back_ms);
+}
+
+const struct fact *party_longest_series(const struct evidence *e, uint32_t party, uint64_t kinds, int64_t from_ms)
+{
+    const struct fact *longest = NULL;
+    EACH_FACT (f, e, party) {
+        if ((kinds >> f->kind & 1) != 0 && f->last_ms >= from_ms && (longest == NULL || f->count > longest->count)) {
+            longest = f;
+        }
+    }
+    return longest;
+}
+
+int64_t party_started_at(const struct evidence *e, uint32_t party)
+{
+    return tally_of(e, party, FACTS(STARTED), ANY_TIME).last_ms;
+}
+
+uint32_t parties_listed(const struct evidence *e)
+{
+    uint32_t listed = 0;
+    for (uint32_t p = 0; p < e->party_count; p++) {
+        listed += party_is_listed(&e->parties[p]);
+    }
+    return listed;
+}
+
 struct incident *incidents_open(struct incidents *all, enum cause cause)
 {
     if (all->count == INCIDENTS_MAX) {
@@ -98,6 +130,26 @@ void incident_prove(struct incident *incident, const char *format, ...)
     va_end(arguments);
     if (incident != NULL) {
         text_printf(&incident->proof, "%s%s", incident->proof.size > 0 ? " " : "", sentence);
+    }
+}
+
+struct incident *incidents_blame(struct incidents *all, enum cause cause, uint32_t party, int64_t since_ms)
+{
+    bool is_own = causes[cause].is_over && party == all->evidence->focus;
+    struct incident *incident = is_own ? incidents_open(all, cause) : incidents_share(all, cause);
+    incident_add(incident, party, ROLE_MEMBER, since_ms);
+    return incident != NULL && incident->proof.size == 0 ? incident : NULL;
+}
+
+bool party_is_unexplained(const struct incidents *all, uint32_t party)
+{
+    return !incidents_cover(all, FACT_ABSENCE, NOBODY, party);
+}
+
+void incident_quote(const struct evidence *e, struct incident *incident, const struct fact *f)
+{
+    if (f->text != NULL) {
+        incident_prove(incident, "%s reports: %s", e->parties[f->observer].shown, f->text);
     }
 }
 

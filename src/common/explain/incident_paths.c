@@ -93,15 +93,6 @@ static bool is_common(const struct bad_paths *paths, uint32_t party)
     return paths->ends[party].paths >= 2 && 3 * paths->ends[party].paths > 2 * paths->most;
 }
 
-static uint32_t count_listed(const struct evidence *e)
-{
-    uint32_t listed = 0;
-    for (uint32_t p = 0; p < e->party_count; p++) {
-        listed += party_is_listed(&e->parties[p]);
-    }
-    return listed;
-}
-
 static bool is_only_witness(const struct evidence *e, uint32_t party)
 {
     for (uint32_t i = 0; i < e->fact_count; i++) {
@@ -114,7 +105,7 @@ static bool is_only_witness(const struct evidence *e, uint32_t party)
 
 static void prove(const struct evidence *e, struct incident *incident, const struct bad_paths *paths, const struct fact *example)
 {
-    uint32_t first = incident_first(e, incident), listed = count_listed(e);
+    uint32_t first = incident_first(e, incident), listed = parties_listed(e);
     const struct end *end = &paths->ends[first];
     if (end->sent > 0) {
         incident_prove(incident, "%llu of %llu pings to or from %s got no answer.", (unsigned long long)end->lost,
@@ -143,7 +134,7 @@ void find_bad_paths(struct incidents *all, enum cause cause, uint64_t kinds)
                               .ends = must(calloc(e->party_count, sizeof *paths.ends))};
     collect(all, kinds, &paths);
     count_ends(&paths);
-    bool is_everywhere = paths.selves > 2 && 2 * paths.selves > count_listed(e); /* although all of doctor's paths share its host */
+    bool is_everywhere = paths.selves > 2 && 2 * paths.selves > parties_listed(e); /* although all of doctor's paths share its host */
     struct incident *incident = paths.count > 0 ? incidents_open(all, cause) : NULL;
     for (const struct bad_path *path = paths.at; path < paths.at + paths.count; path++) {
         bool is_chance = path->fact->kind == FACT_PINGS && paths.most > 1; /* a path beside the common end, which no node reports */

@@ -22,15 +22,52 @@ static int by_beginning(const void *left, const void *right)
     return (a->party > b->party) - (a->party < b->party);
 }
 
-static void prove_partition(const struct evidence *e, struct incident *incident, const struct silence *group, size_t count)
+static uint32_t count_present(const struct evidence *e)
 {
-    uint32_t here = 0;
+    uint32_t present = 0;
     for (uint32_t p = 0; p < e->party_count; p++) {
-        here += party_is_listed(&e->parties[p]) && !party_is_absent(e, p);
+        present += party_is_listed(&e->parties[p]) && !party_is_absent(e, p);
     }
+    return present;
+}
+
+/* Then nothing shows that the asker's own network works. */
+static bool is_asker_alone(const struct evidence *e, uint32_t present)
+{
+    return present == 1 && party_is_listed(&e->parties[e->asker]);
+}
+
+void find_no_route(struct incidents *all)
+{
+    const struct evidence *e = all->evidence;
+    bool is_alone = is_asker_alone(e, count_present(e));
+    for (uint32_t p = 0; p < e->party_count && is_alone; p++) {
+        const struct fact *fault = tally_of(e, p, FACTS(NO_ROUTE), ANY_TIME).newest;
+        if (fault != NULL && party_is_absent(e, p)) {
+            incident_quote(e, incidents_blame(all, CAUSE_NO_ROUTE, e->asker, e->now_ms), fault);
+            incident_add(incidents_share(all, CAUSE_NO_ROUTE), p, ROLE_AFFECTED, party_silent_since(e, p));
+        }
+    }
+}
+
+static void blame_host(struct incidents *all, const struct silence *one, uint32_t present)
+{
+    const struct evidence *e = all->evidence;
+    enum cause cause = is_asker_alone(e, present) ? CAUSE_EITHER_SILENT : CAUSE_HOST_SILENT;
+    struct incident *incident = incidents_blame(all, cause, one->party, one->began_ms);
+    incident_prove(incident, "Pings got no answer, and connections timed out.");
+    if (cause == CAUSE_EITHER_SILENT) {
+        incident_prove(incident, "%s reaches no other member either, so nothing shows that its own network works.",
+                       e->parties[e->asker].shown);
+        incident_add(incident, e->asker, ROLE_AFFECTED, e->now_ms);
+    }
+}
+
+static void prove_partition(const struct evidence *e, struct incident *incident, const struct silence *group, size_t count, uint32_t here)
+{
     incident_prove(incident, "They were first missed within %s, and connections to them time out.",
                    SPAN_WORDS(group[count - 1].began_ms - group[0].began_ms));
-    if (here == 1 && party_is_listed(&e->parties[e->asker])) {
+    if (is_asker_alone(e, here)) {
         incident_prove(incident, "%s reaches nobody, so check its own network first.", e->parties[e->asker].shown);
         incident_add(incident, e->asker, ROLE_AFFECTED, e->now_ms);
     } else {
@@ -39,7 +76,7 @@ static void prove_partition(const struct evidence *e, struct incident *incident,
 }
 
 /* Without connections that timed out, the processes may as well have crashed or frozen. A single one may be a lost packet. */
-static void judge_group(struct incidents *all, const struct silence *group, size_t count)
+static void judge_group(struct incidents *all, const struct silence *group, size_t count, uint32_t present)
 {
     const struct evidence *e = all->evidence;
     size_t proven = 0, failed = 0;
@@ -49,16 +86,13 @@ static void judge_group(struct incidents *all, const struct silence *group, size
         failed += e->parties[group[i].party].status == HEARSAY_FAILED;
     }
     if (count == 1 && proven == 1 && failed == 1) {
-        struct incident *incident = incidents_share(all, CAUSE_HOST_SILENT);
-        incident_add(incident, group[0].party, ROLE_MEMBER, group[0].began_ms);
-        incident_prove(incident != NULL && incident->member_count == 1 ? incident : NULL,
-                       "Pings got no answer, and connections timed out.");
+        blame_host(all, group, present);
     } else if (proven > 1) {
         struct incident *incident = incidents_open(all, CAUSE_PARTITION);
         for (size_t i = 0; i < count; i++) {
             incident_add(incident, group[i].party, ROLE_MEMBER, group[i].began_ms);
         }
-        prove_partition(e, incident, group, count);
+        prove_partition(e, incident, group, count, present);
     }
 }
 
@@ -81,20 +115,27 @@ void find_silences(struct incidents *all)
     const struct evidence *e = all->evidence;
     struct silence *silences = must(calloc(e->party_count, sizeof *silences));
     size_t count = 0;
+    uint32_t present = count_present(e);
     find_split(all);
     for (uint32_t p = 0; p < e->party_count; p++) {
-        if (party_is_absent(e, p) && !incidents_cover(all, FACT_ABSENCE, NOBODY, p)) {
-            const struct party *party = &e->parties[p];
-            silences[count++] =
-                (struct silence){p, party_silent_since(e, p), party->status == HEARSAY_FAILED ? party->since_ms : e->now_ms};
+        if (!party_is_absent(e, p) || !party_is_unexplained(all, p)) {
+            continue;
+        }
+        const struct party *party = &e->parties[p];
+        struct silence one = {p, party_silent_since(e, p), party->status == HEARSAY_FAILED ? party->since_ms : e->now_ms};
+        if (party_connections(e, p, FACTS(REFUSED)).facts > 0) {
+            judge_group(all, &one, 1, present); /* its process had ended, so no partition took it */
+        } else {
+            silences[count++] = one;
         }
     }
+
     qsort(silences, count, sizeof *silences, by_beginning);
     for (size_t first = 0, end = 0; first < count; first = end) {
         for (int64_t until_ms = silences[first].began_ms; end < count && silences[end].began_ms <= until_ms + TOGETHER_MS; end++) {
             until_ms = silences[end].verdict_ms > until_ms ? silences[end].verdict_ms : until_ms;
         }
-        judge_group(all, silences + first, end - first);
+        judge_group(all, silences + first, end - first, present);
     }
     free(silences);
 }

@@ -14,26 +14,37 @@
 enum cause {
     CAUSE_EVICTED,
     CAUSE_NAME_CONFLICT,
+    CAUSE_ADDRESS_CONFLICT,
+    CAUSE_ADDRESS_REUSED,
+    CAUSE_ADDRESS_IN_USE, /* by the member or by a stranger */
     CAUSE_WRONG_KEY,
     CAUSE_WRONG_LABEL,
     CAUSE_REMOVED,
     CAUSE_LEFT,
     CAUSE_NETWORK_REFUSED,
+    CAUSE_NO_ROUTE,
     CAUSE_SEND_REFUSED,
     CAUSE_RESTART_LOOP,
     CAUSE_PROCESS_GONE,
+    CAUSE_SLOW_PROCESS,
+    CAUSE_SLOW_LINK,
     CAUSE_PACKET_LOSS,
     CAUSE_ADDRESS_UNREACHABLE,
     CAUSE_FROZEN,
+    CAUSE_FLAPPING,
     CAUSE_SPLIT, /* a partition, seen from both sides */
     CAUSE_PARTITION,
     CAUSE_HOST_SILENT,
+    CAUSE_EITHER_SILENT, /* the asker has no third member to compare with */
+    CAUSE_MISSING,
     CAUSE_UDP_BLOCKED,
+    CAUSE_FEW_DESCRIPTORS,
     CAUSE_TCP_BLOCKED,
     CAUSE_LARGE_PACKETS_LOST,
     CAUSE_NO_DIRECT_PATH,
     CAUSE_DISK_FULL,
     CAUSE_CLOCK_WRONG,
+    CAUSE_EITHER_CLOCK,
     CAUSE_HANDLER_FAILING,
     /* These are over. */
     CAUSE_MOVED,
@@ -64,7 +75,7 @@ struct incident {
     uint32_t member_count;
     int64_t since_ms;
     struct text proof;  /* sentences */
-    enum weight weight; /* of its worst symptom */
+    enum weight weight; /* at least that of its worst symptom; a note raises no alarm */
     bool has_symptoms;
 };
 

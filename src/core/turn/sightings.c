@@ -96,9 +96,34 @@ static void forget_sighting(struct dossier *dossier, enum sighting_kind kind)
     }
 }
 
+/* A supervisor waits longer after each crash. So only the time that a process has lived can end the series. */
+static void count_restart(struct dossier *dossier, uint64_t now, enum sighting_kind kind, enum sighting_kind end)
+{
+    struct sighting *restarts = &dossier->seen[kind];
+    const struct sighting *ended = &dossier->seen[end];
+    if (ended->total > 0 && ended->last_us > restarts->last_us && now - ended->last_us < SIGHTINGS_LOOP_WAIT_MS * UINT64_C(1000)) {
+        restarts->last_us += now - ended->last_us;
+    }
+    (void)count_sighting(dossier, now, kind);
+}
+
+static void sight_restart(struct dossier *dossier, uint64_t now)
+{
+    bool follows_leave = dossier->seen[SIGHTING_GOODBYE].total > 0 && dossier->seen[SIGHTING_RESTARTED].total == 0;
+    if (follows_leave) {
+        count_restart(dossier, now, SIGHTING_CYCLED, SIGHTING_GOODBYE);
+    }
+    count_restart(dossier, now, SIGHTING_RESTARTED, SIGHTING_FAILED);
+}
+
 void sightings_add(struct sightings *s, uint64_t now, enum sighting_kind kind, const char *name)
 {
-    (void)count_sighting(open_dossier(s, name), now, kind);
+    struct dossier *dossier = open_dossier(s, name);
+    if (dossier != NULL && kind == SIGHTING_RESTARTED) {
+        sight_restart(dossier, now);
+    } else {
+        (void)count_sighting(dossier, now, kind);
+    }
 }
 
 static void sight_failure(struct sightings *s, uint64_t now, const char *name, const struct hearsay_cause *cause)
@@ -114,13 +139,27 @@ static void sight_failure(struct sightings *s, uint64_t now, const char *name, c
     }
 }
 
+static void sight_pause(struct dossier *dossier, uint64_t now, uint32_t pause_ms)
+{
+    if (dossier == NULL) {
+        return;
+    }
+    struct sighting *stalls = continue_series(dossier, now, SIGHTING_STALLED);
+    if (stalls->count++ == 0) {
+        stalls->first_us -= pause_ms * UINT64_C(1000);
+    }
+    stalls->total = pause_ms < UINT32_MAX - stalls->total ? stalls->total + pause_ms : UINT32_MAX;
+
+    if (pause_ms >= SIGHTED_PAUSE_MS) {
+        (void)count_sighting(dossier, now, SIGHTING_PAUSED);
+        dossier->seen[SIGHTING_PAUSED].first_us -= pause_ms * UINT64_C(1000);
+    }
+}
+
 static void sight_note(struct sightings *s, uint64_t now, const char *name, const struct hearsay_cause *cause)
 {
-    if (cause->reason == HEARSAY_BECAUSE_PAUSED && cause->own_pause_ms >= SIGHTED_PAUSE_MS) {
-        struct dossier *dossier = count_sighting(open_dossier(s, name), now, SIGHTING_PAUSED);
-        if (dossier != NULL) {
-            dossier->seen[SIGHTING_PAUSED].first_us -= cause->own_pause_ms * UINT64_C(1000);
-        }
+    if (cause->reason == HEARSAY_BECAUSE_PAUSED) {
+        sight_pause(open_dossier(s, name), now, cause->own_pause_ms);
     } else if (cause->reason == HEARSAY_BECAUSE_PROBE_FAILED && cause->probe.stream != HEARSAY_PATH_ANSWERED) {
         sightings_add(s, now, SIGHTING_SILENT, name);
     } else if (cause->reason == HEARSAY_BECAUSE_RELAYED) {
@@ -156,7 +195,7 @@ void sightings_on_record(struct sightings *s, uint64_t now, enum hearsay_event_t
     case HEARSAY_MEMBER_LEAVE:
         forget_sighting(open_dossier(s, name), SIGHTING_RESTARTED);
         if (cause->reason == HEARSAY_BECAUSE_LEAVE_INTENT) {
-            sightings_add(s, now, SIGHTING_REMOVED, name);
+            forget_sighting(count_sighting(open_dossier(s, name), now, SIGHTING_REMOVED), SIGHTING_CYCLED);
         } else if (cause->reason == HEARSAY_BECAUSE_SAID_GOODBYE || cause->reason == HEARSAY_BECAUSE_SELF) {
             sightings_add(s, now, SIGHTING_GOODBYE, name);
         }
