@@ -146,6 +146,14 @@ def a_first_node_without_seeds_moves_too(lab):
     expect_cluster({a: "100.64.0.1", b: "100.64.0.2", w: "100.64.0.9"})
 
 
+def a_program_follows_the_same_table(lab):
+    example = str(Path(PROGRAM).parent / "examples/one_call")
+    w = at_home(lab, "w", 9).start_witness("100.64.0.9")
+    at_home(lab, "a", 1).spawn(example, "a", "0.0.0.0", "100.64.0.9")
+    at_home(lab, "b", 2).spawn(example, "b", "100.64.0.0/10", "100.64.0.9")
+    within("both are in the overlay", lambda: w.members() == {"w": "100.64.0.9", "a": "100.64.0.1", "b": "100.64.0.2"})
+
+
 def two_nodes_find_each_other_after_one_join(lab):
     a, b = at_home(lab, "a", 1).start(), at_home(lab, "b", 2).start()
     b.run("join", "100.64.0.1")
@@ -330,11 +338,14 @@ def discovery_follows_bind(lab):
     within("the default route still serves", lambda: "n2" in apart.members())
 
 
-QUICK = [a_cable_beside_wifi_changes_nothing, hosts_in_different_homes_move_to_their_overlay,
+QUICK = [a_cable_beside_wifi_changes_nothing, without_a_record_the_cluster_remembers,
+         hosts_in_different_homes_move_to_their_overlay,
          the_route_to_a_seed_moves_nobody, an_agent_waits_for_its_network_and_follows_it, a_network_keeps_its_address_and_takes_a_port,
          mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind, the_default_applies_without_the_flag_or_the_link]
-SLOW = [the_recipe_for_an_overlay_works, the_wait_ends_after_a_minute, a_lossy_wan_moves_nobody, blocked_udp_moves_nobody,
-        a_private_card_is_taken_only_on_request, a_first_node_without_seeds_moves_too, two_nodes_find_each_other_after_one_join,
+SLOW = [the_recipe_for_an_overlay_works, the_wait_ends_after_a_minute, a_lossy_wan_moves_nobody, only_a_record_outlasts_a_blocked_lan,
+        blocked_udp_moves_nobody,
+        a_private_card_is_taken_only_on_request, a_first_node_without_seeds_moves_too, a_program_follows_the_same_table,
+        two_nodes_find_each_other_after_one_join,
         tasks_of_a_swarm_leave_the_ingress_network, hosts_that_only_ipv6_connects_move_there, a_scanner_at_home_confirms_nothing,
         the_remedy_names_the_network_where_a_lan_hides_the_overlay]
 WITHOUT_WITNESS = [the_recipe_for_an_overlay_works,

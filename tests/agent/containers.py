@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: MIT
 #
-# Members that come and go, and restarts at another address, as doc/cluster.md says. hosts.py runs these.
+# Members that come and go, as doc/cluster.md says. hosts.py runs these.
 import json
 import re
 import shutil
+import signal
 
 from addresses import join, lan_witness, recipe
 from lab import Machine, expect_cluster, throughout, within
@@ -102,8 +103,40 @@ def the_tag_without_repeated_seeds_gets_a_warning(lab):
     for machine in (a, c):
         within("it warns", lambda: machine.logged("give it --retry-join") == 1)
     assert b.logged("give it --retry-join") == 0
+    b.run("tags", "--set", "hearsay_forget_s=10s")
+    within("it warns of the value", lambda: b.logged("give a whole number of seconds"))
 
 
-QUICK = [recreated_containers_leave_no_trace, the_tag_without_repeated_seeds_gets_a_warning]
-SLOW = [the_recipe_for_compose_works, the_original_of_a_clone_keeps_its_place]
-WITNESSED = [recreated_containers_leave_no_trace, the_original_of_a_clone_keeps_its_place]
+def a_tagged_member_is_forgotten_soon(lab):
+    w = lan_witness(lab)
+    a, spot, plain = (Machine(lab, name, f"eth0 lan 192.168.1.{i}/24") for name, i in (("a", 2), ("spot", 3), ("plain", 4)))
+    a.start("--store", *join("192.168.1.1"))
+    spot.start("--store", "--tag", "hearsay_forget_s=5", *join("192.168.1.1"), *with_service(lab))
+    plain.start(*join("192.168.1.1"))
+    expect_cluster({w: "192.168.1.1", a: "192.168.1.2", spot: "192.168.1.3", plain: "192.168.1.4"})
+    within("its service is known", lambda: "_service/spot" in a.ask("kv", "list").stdout)
+
+    for machine in (spot, plain):
+        machine.stop(signal.SIGKILL)
+    within("only the one without the tag stays", lambda: "spot" not in a.run("members") and "plain" in a.members("failed"))
+    within("its instance is gone", lambda: "web" not in a.run("service", "list"))
+    within("only Serf keeps its own timeout", lambda: set(w.members("failed")) == {"plain", *["spot"] * lab.has_serf})
+    throughout(6, "it stays forgotten", lambda: "spot" not in a.run("members"))
+
+
+def tagged_halves_meet_again_through_their_seeds(lab):
+    a, b = (Machine(lab, name, f"eth0 lan 192.168.1.{i}/24") for name, i in (("a", 2), ("b", 3)))
+    for machine in (a, b):
+        machine.start("--tag", "hearsay_forget_s=2", *join("192.168.1.2"))
+    expect_cluster({a: "192.168.1.2", b: "192.168.1.3"})
+    for machine in (a, b):
+        machine.drop("iifname eth0")
+    within("they have forgotten each other", lambda: all(len(machine.run("members").splitlines()) == 1 for machine in (a, b)))
+    for machine in (a, b):
+        machine.mend()
+    expect_cluster({a: "192.168.1.2", b: "192.168.1.3"})
+
+
+QUICK = [a_tagged_member_is_forgotten_soon, recreated_containers_leave_no_trace, the_tag_without_repeated_seeds_gets_a_warning]
+SLOW = [tagged_halves_meet_again_through_their_seeds, the_recipe_for_compose_works, the_original_of_a_clone_keeps_its_place]
+WITNESSED = [a_tagged_member_is_forgotten_soon, recreated_containers_leave_no_trace, the_original_of_a_clone_keeps_its_place]

@@ -6,8 +6,9 @@
 import addresses
 import containers
 import survivor
+import twins
 from lab import beside_serf, play
 
-QUICK = [*survivor.TESTS, *addresses.QUICK, *containers.QUICK]
-SLOW = [*addresses.SLOW, *containers.SLOW, *map(beside_serf, [*addresses.WITNESSED, *containers.WITNESSED])]
+QUICK = [*survivor.TESTS, *addresses.QUICK, *containers.QUICK, *twins.QUICK]
+SLOW = [*addresses.SLOW, *containers.SLOW, *twins.SLOW, *map(beside_serf, [*addresses.WITNESSED, *containers.WITNESSED, *twins.WITNESSED])]
 play(QUICK, SLOW)

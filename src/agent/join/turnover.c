@@ -11,6 +11,7 @@
 #define LOOK_EVERY_MS 500
 #define LOOKS (120000 / LOOK_EVERY_MS)
 #define FORGET_TAG "hearsay_forget_s"
+#define FORGET_DIGITS 9
 
 static void retire_former_name(void *part)
 {
@@ -35,20 +36,41 @@ static void retire_former_name(void *part)
     }
 }
 
-/* Healing looks only for members that it remembers. */
-static void warn_of_tag(struct turnover *turnover)
+static bool is_seconds(struct hearsay_bytes text)
 {
-    const struct agent *agent = turnover->agent;
+    char digits[FORGET_DIGITS + 1] = "";
+    if (text.size == 0 || text.size > FORGET_DIGITS) {
+        return false;
+    }
+    memcpy(digits, text.data, text.size);
+    return strspn(digits, "0123456789") == text.size && strspn(digits, "0") < text.size;
+}
+
+/* Healing looks only for members that it remembers. */
+static const char *fault_of_tag(const struct agent *agent)
+{
     struct hearsay_member self;
     struct hearsay_bytes value;
-    bool repeats_joins = agent->config->retry_join.count > 0 || agent->config->discover != NULL;
-    bool has_tag = hearsay_find_member(agent->node, agent->name, &self) && hearsay_find_tag(&self, FORGET_TAG, &value);
-    if (has_tag && !repeats_joins && !turnover->has_warned) {
-        turnover->has_warned = true;
-        log_put(LOG_WARN,
-                "agent: with the tag " FORGET_TAG " the others forget this agent soon, so it may stay apart after a network split;"
-                " give it --retry-join");
+    if (!hearsay_find_member(agent->node, agent->name, &self) || !hearsay_find_tag(&self, FORGET_TAG, &value)) {
+        return NULL;
     }
+
+    if (!is_seconds(value)) {
+        return "has no effect with this value; give a whole number of seconds above 0, such as 60";
+    }
+    if (agent->config->retry_join.count == 0 && agent->config->discover == NULL) {
+        return "lets the others forget this agent soon, so it may stay apart after a network split; give it --retry-join";
+    }
+    return NULL;
+}
+
+static void warn_of_tag(struct turnover *turnover)
+{
+    const char *fault = fault_of_tag(turnover->agent);
+    if (fault != NULL && fault != turnover->told_fault) {
+        log_put(LOG_WARN, "agent: the tag " FORGET_TAG " %s", fault);
+    }
+    turnover->told_fault = fault;
 }
 
 static void on_update(void *turnover, const struct hearsay_event *event)

@@ -2,7 +2,7 @@
  *
  * Members that come and go. A container that is recreated on its volume has a new name, and its predecessor has stopped without a leave.
  * The agent marks that name as left if it is failed within two minutes of the agent's join. The original of a clone lives on, and is not
- * touched. This part also warns of the tag hearsay_forget_s where it would keep the halves of a split apart.
+ * touched. This part also warns of the tag hearsay_forget_s where it has no effect, or would keep the halves of a split apart.
  */
 #ifndef HEARSAY_AGENT_TURNOVER_H
 #define HEARSAY_AGENT_TURNOVER_H
@@ -11,8 +11,8 @@
 
 struct turnover {
     struct agent *agent;
-    unsigned looks_left; /* for the former name */
-    bool has_warned;
+    unsigned looks_left;    /* for the former name */
+    const char *told_fault; /* of the tag; NULL = none */
 };
 
 void turnover_open(struct turnover *turnover, struct agent *agent);
