@@ -196,7 +196,7 @@ STORY(a_write_reaches_everybody_within_a_few_milliseconds)
     for (unsigned i = 1; i <= 20; i++) {
         count += has(c, n(i), "motto", NULL);
     }
-    expect(c, count >= 18, "eager copies reach nearly all at once, not only %u of 20; chance may leave out one or two until the next round", count);
+    expect(c, count == 20, "eager copies reach all at once, not only %u of 20", count);
     (void)expect_all_have_within(c, seconds(1), 1, 20, "motto", "reliable knowledge from unreliable rumours");
     advance(c, seconds(6));
     expect_equal_within(c, seconds(1), 1, 20);
@@ -256,7 +256,7 @@ STORY(without_eager_copies_a_write_waits_for_a_round)
     for (unsigned i = 2; i <= 8; i++) {
         holders += has(c, n(i), "fast", NULL);
     }
-    expect(c, holders == 2, "n1 alone sends eager copies, two of them, but %u others have the write", holders);
+    expect(c, holders >= 1 && holders <= 3, "n1 alone sends eager copies, to its successors, but %u others have the write", holders);
 }
 
 static void with_cassandras_rounds_only(struct story *c, struct hearsay_options *o, unsigned number)

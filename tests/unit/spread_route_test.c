@@ -135,6 +135,17 @@ static void queries_take_the_rings_with_events_and_are_gossiped_where_no_repair_
     }
 }
 
+/* Such a member sends a burst only to random members, and counts on others that do the same. */
+static void writes_are_gossiped_beside_a_member_that_passes_no_burst_on(void **state)
+{
+    (void)state;
+    for (unsigned cell = 0; cell < TRIPS; cell++) {
+        struct trip t = trip_at(cell);
+        MUST(implies(t.traffic == TRAFFIC_BURST && is_under(t, WHEN_WITHOUT_FEEDS), t.route.adds_random));
+        MUST(implies(t.traffic == TRAFFIC_WRITE && is_under(t, WHEN_RANDOM_HOLDER), t.route.adds_random));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -146,6 +157,7 @@ int main(void)
         cmocka_unit_test(claims_stay_off_rings_that_are_switched_off_or_change_too_fast),
         cmocka_unit_test(a_claim_never_waits_for_a_pace),
         cmocka_unit_test(events_never_flood_a_member_that_cannot_ask_again_nor_exceed_a_low_rate),
+        cmocka_unit_test(writes_are_gossiped_beside_a_member_that_passes_no_burst_on),
         cmocka_unit_test(another_program_never_gets_only_ids),
         cmocka_unit_test(queries_take_the_rings_with_events_and_are_gossiped_where_no_repair_follows),
     };

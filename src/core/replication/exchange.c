@@ -22,6 +22,16 @@ void exchange_deinit(struct exchange *exchange, const struct hearsay_allocator *
     buffer_deinit(&exchange->big);
 }
 
+uint32_t exchange_peer_of(struct exchange *exchange, struct turn *turn, uint32_t slot)
+{
+    const struct members *m = &exchange->membership->members;
+    if (!members_at(m, slot)->can_store) {
+        return PEERS_NONE;
+    }
+    uint32_t peer = peers_find(&exchange->peers, members_address(m, slot));
+    return peer != PEERS_NONE ? peer : peers_enter(&exchange->peers, turn, m, slot); /* memory was out, or it was only copied */
+}
+
 /* A message tells what our wall clock shows by its distance from our moment, which it cannot where the clock is ahead of that, or far behind. */
 struct store_message_head exchange_head(const struct exchange *exchange, const struct turn *turn, enum store_message_kind kind)
 {

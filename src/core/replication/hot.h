@@ -18,7 +18,6 @@ struct hot_entry {
     uint32_t from;    /* the peer it came from, PEERS_NONE = ours */
     uint32_t round;   /* in which it became hot */
     uint16_t tells;   /* rounds in which it was told: push */
-    uint16_t eager;   /* copies still owed at once */
     uint32_t epoch;
 };
 
@@ -31,7 +30,6 @@ struct hot_wanted {
 struct hot {
     struct hot_entry *list; /* oldest first */
     uint32_t count, capacity;
-    uint32_t eager_count;   /* entries that are owed eager copies */
 };
 
 struct hot_requests {
@@ -47,8 +45,6 @@ void hot_drop(struct hot *h, uint32_t index);
 void hot_sweep(struct hot *h);
 /* All entries were told once more. It sweeps too. */
 void hot_on_told(struct hot *h);
-void hot_on_eager_copy(struct hot *h, uint32_t index);
-void hot_clear_eager(struct hot *h);
 
 void hot_requests_deinit(struct hot_requests *h, const struct hearsay_allocator *memory);
 /* May this peer be asked for it now? Then it counts as asked for until `until`, and nobody else is. */

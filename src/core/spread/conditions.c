@@ -58,6 +58,9 @@ static unsigned conditions_of_peers(const struct turn *turn)
     if (conditions_peer_lacks(turn, LACKS_RINGS)) {
         present |= WHEN_WITHOUT_RINGS;
     }
+    if (conditions_peer_lacks(turn, LACKS_FEEDS)) {
+        present |= WHEN_WITHOUT_FEEDS | (turn->population <= CONDITIONS_SMALL_CLUSTER ? WHEN_RANDOM_HOLDER : 0);
+    }
     return present;
 }
 
@@ -72,6 +75,9 @@ static unsigned conditions_of_size(const struct turn *turn)
     unsigned present = 0;
     if (turn->population <= CONDITIONS_SMALL_CLUSTER) {
         present |= WHEN_SMALL;
+    }
+    if (turn->population <= CONDITIONS_TINY_CLUSTER) {
+        present |= WHEN_TINY;
     }
 
     if (is_crowd_coming(turn)) {
@@ -108,6 +114,9 @@ void conditions_on_abilities(struct turn *turn, uint32_t abilities)
     }
     if ((abilities & HEARSAY_CAN_RINGS) == 0 || knows_sites != c->has_sites) {
         c->lacks_until[LACKS_RINGS] = until;
+    }
+    if ((abilities & (HEARSAY_CAN_STORE | HEARSAY_FEEDS_WRITES)) == HEARSAY_CAN_STORE) {
+        c->lacks_until[LACKS_FEEDS] = until;
     }
 }
 

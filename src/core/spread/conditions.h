@@ -9,6 +9,7 @@
 #include "core/turn/turn.h"
 
 #define CONDITIONS_SMALL_CLUSTER 32
+#define CONDITIONS_TINY_CLUSTER 4
 #define CONDITIONS_CROWD_JOINS 24 /* within a second */
 
 enum condition {
@@ -31,11 +32,15 @@ enum condition {
     WHEN_MASS_START = 1 << 12, /* the same in a large cluster of hearsay nodes, where lists tell more for less CPU */
     WHEN_LULL = 1 << 13,       /* this node is one of the crowd, and waits for its seed's list: see streams/mass_join.h */
 
-    WHEN_LAST = WHEN_LULL
+    WHEN_TINY = 1 << 14,          /* at most CONDITIONS_TINY_CLUSTER members */
+    WHEN_WITHOUT_FEEDS = 1 << 15, /* a holder of the store that has spoken lately passes no bursts on */
+    WHEN_RANDOM_HOLDER = 1 << 16, /* the same in a small cluster, where that member sends all writes to random members */
+
+    WHEN_LAST = WHEN_RANDOM_HOLDER
 };
 
 /* What an older peer can lack. */
-enum peer_lack { LACKS_OFFERS, LACKS_NUMBERS, LACKS_RINGS, LACKS_LIVES, PEER_LACKS };
+enum peer_lack { LACKS_OFFERS, LACKS_NUMBERS, LACKS_RINGS, LACKS_LIVES, LACKS_FEEDS, PEER_LACKS };
 
 struct conditions {
     uint64_t lacks_until[PEER_LACKS]; /* until then, some member counts as lacking this */

@@ -13,5 +13,6 @@
 #define HEARSAY_COMPARES_GONE 0x2000000u      /* its probes sum up the members that went lately; not kept */
 #define HEARSAY_TELLS_LIFE 0x4000000u         /* its claims have a life, and it takes reliable messages; kept as that life */
 #define HEARSAY_SHORT_COORDINATES 0x10000000u /* reads coordinates of single precision in acks */
+#define HEARSAY_FEEDS_WRITES 0x20000000u      /* passes on bursts of writes, and uses the rings in small clusters; not kept */
 
 #endif
