@@ -571,6 +571,15 @@ def a_member_that_misses_a_cold_start_is_named(stage: Stage) -> None:
     within("nobody is missed", lambda: "member-missing" not in incidents(a, "status"))
 
 
+def lost_handshakes_are_no_slow_link(stage: Stage) -> None:
+    a, _, c = agent(stage, 1, "--set", "suspicion_mult=100"), join(stage, 2, "--set", "suspicion_mult=100"), join(stage, 3)
+    within("all is well", lambda: a.call("status").stdout.startswith("No problems."))
+    c.process.send_signal(signal.SIGSTOP)  # so that n1 knocks
+    drop(f"ip daddr {c.ip} tcp dport 7946 tcp flags syn ct state new ct original packets gt 1")  # so its host repeats the answer by itself
+    drop(f"ip saddr {c.ip} tcp sport 7946 tcp flags syn,ack / syn,ack ct reply packets 1")
+    assert not any("slow" in incidents(a, "status") for _ in range(3))
+
+
 def a_throttled_member_is_one_incident(stage: Stage) -> None:
     a, _, c = agent(stage, 1), join(stage, 2), join(stage, 3)
     throttle = subprocess.Popen(["sh", "-c", 'while kill -STOP "$0"; do sleep 1.5; kill -CONT "$0"; sleep 0.3; done', str(c.process.pid)])
@@ -722,6 +731,7 @@ TESTS = [
     a_stranger_with_another_key_is_not_taken_for_the_member,
     a_member_with_another_key_that_tries_to_join_is_named,
     a_throttled_member_is_one_incident,
+    lost_handshakes_are_no_slow_link,
     an_eviction_names_the_member_that_ordered_it,
     a_refused_network_blames_the_member_with_the_setting,
     handlers_and_settings_that_cannot_work_are_reported,

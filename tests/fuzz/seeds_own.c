@@ -260,6 +260,10 @@ static void hearings(void)
          bytes_of_string("{\"time_ms\":9,\"problems\":[{\"id\":\"a\",\"severity\":\"critical\",\"blocks_readiness\":true,"
                          "\"about\":\"\",\"since_ms\":5,\"text\":\"t\",\"remedy\":\"r\"}],"
                          "\"facts\":{\"seen\":[[\"failed\",\"n2\",9,5,1,1,\"\"],[\"pings\",\"n3\",9,5,12,32,\"\"]],\"writes\":1}}"));
+    seed("documents", -1,
+         bytes_of_string("{\"problems\":[],\"facts\":{\"seen\":[[\"started\",\"n1\",30000,30000,1,1,\"\"],"
+                         "[\"stalled\",\"n1\",9000,5,4,4000,\"\"]]},\"passive_hosts\":[\"10.0.0.2:7946\"],"
+                         "\"address_book\":{\"age_ms\":50000,\"missing_count\":1,\"missing\":[[\"n9\",\"10.0.0.9:7946\",50000]]}}"));
 }
 
 /* One packet of UDP on Ethernet, as pcap and as pcapng; and dumps of it. */

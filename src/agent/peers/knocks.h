@@ -24,8 +24,9 @@ struct knock {
     struct hearsay_address address;
     enum knock_aim aim;
     enum { KNOCK_OVER, KNOCK_CONNECTING, KNOCK_CONNECTED, KNOCK_CLOSED } stage;
-    int fd;                      /* -1 = none; it stays open after a mute process */
-    uint64_t began_at, until_at; /* on the node's clock */
+    int fd;                                    /* -1 = none; it stays open after a mute process */
+    uint32_t doubtful_ms;                      /* a round trip that a second one must confirm; 0 = none */
+    uint64_t began_at, connected_at, until_at; /* on the node's clock */
     /* The last result. */
     enum fact_kind outcome; /* FACT_OTHER = none */
     uint64_t ended_at;
