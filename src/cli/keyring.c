@@ -6,6 +6,7 @@
 
 #include "core/base/memory.h"
 #include "cli/command.h"
+#include "cli/credential.h"
 #include "cli/plain.h"
 #include "common/rpc/fields.h"
 #include "core/wire/msgpack.h"
@@ -64,7 +65,7 @@ bool keyring_ask(struct client *client, const char *command, const char *key, st
     }
     plain_tame(k->error);
     if (strcmp(k->error, "Authentication required") == 0) { /* nothing follows */
-        return COMMAND_FAIL_FALSE("%s; give the agent's token with --rpc-auth @FILE", k->error);
+        return COMMAND_FAIL_FALSE("%s%s", k->error, credential_advice(client->rpc.fd));
     }
     if (!client_next(client, &object, false)) {
         return false;

@@ -36,6 +36,7 @@ static const char *const keyrings[] = {
 };
 
 static const char *const configurations[] = {
+    "{\"http_tokens\": [{\"token\": \"t\", \"allow\": [\"read:a/\", \"write:\", \"register\", \"event:e\"]}]}",
     "{\"node_name\": \"n1\", \"bind\": \"127.0.0.1:7946\", \"tags\": {\"role\": \"web\"}, \"retry_join\": [\"a\", \"b:1\"], "
     "\"retry_interval\": \"30s\"}",
     "{\"protocol\": 5, \"leave_on_terminate\": true, \"rpc_addr\": \"127.0.0.1:7373\", \"snapshot_path\": \"/x\", \"disable_compression\": "

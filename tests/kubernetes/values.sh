@@ -17,6 +17,8 @@ for entry in key token read-token; do
     "$program" keygen >secrets/$entry
 done
 
+echo '{"http_tokens": [{"token": "narrow", "allow": ["read:app/"]}]}' >tokens.json
+
 fail() {
     cat out
     echo "FAILED with $helm and the values $(cat values.yaml): $*"
@@ -49,6 +51,7 @@ starts() { # VALUES PATTERN...
     mkdir etc data
     sed "s,/run/secrets/hearsay,$work/secrets,; s,/etc/hearsay,$work/etc,; s,/var/lib/hearsay,$work/data,; s,\$(POD_IP),127.0.0.1,; s,\$([A-Z_]*),pod," out >pod
     awk '/^  hearsay.json: \|/ { on = 1; next } !/^    / { on = 0 } on' pod >etc/hearsay.json
+    ! grep -q 'path: tokens.json' pod || cp tokens.json etc/
     # shellcheck disable=SC2046 # a list
     "$program" $(sed -n '/^ *args:/,/^ *env:/{s/ *#.*//; s/^ *- //p}' pod | grep -v -e --retry-join) >out 2>&1 &
     agent=$!
@@ -78,6 +81,9 @@ for helm in "$tools/conda/bin/helm" "$tools/helm3/bin/helm"; do
     starts '{kind: DaemonSet, dns: {enabled: true}, consul: {enabled: true}, networkPolicy: {enabled: true}, serviceMonitor: {enabled: true}}' \
         'name: hearsay-dns' 'port: 8600, protocol: UDP' 'port: 8500, protocol: TCP'
     starts '{resources: , podLabels: , nodeSelector: , tolerations: , site: , dns: , extraEnv: , extraVolumes: , podSecurityContext: }' 'defaultMode: 292'
+    starts 'httpTokensSecret: clients' 'name: "clients"' 'key: tokens.json' ' mode: 288'
+    renders '{httpTokensSecret: clients, podSecurityContext: }' ' mode: 292'
+    refused 'config: {http_tokens: [{token: a, allow: []}]}' httpTokensSecret
     renders 'consul: {enabled: true}' 'sessionAffinity: ClientIP'
     renders '{spreadOver: [rack], affinity: {nodeAffinity: {}}}' 'topologyKey: rack' nodeAffinity podAntiAffinity
     renders 'affinity: {podAntiAffinity: {}}' 'podAntiAffinity: \{\}'

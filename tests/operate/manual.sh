@@ -128,10 +128,39 @@ on 1 sh -ec 'timeout 60 hearsay sim play --port 7381 >/root/play.log & trap "kil
 
 # The key is root's, over RPC too.
 key=$(cat "$work/over1/root/etc/hearsay/cluster.key")
-on 2 serf keys -list >"$work/out" 2>&1
+on 2 env SERF_RPC_AUTH="$(cat "$work/over2/root/etc/hearsay/rpc.token")" serf keys -list >"$work/out" 2>&1
 grep -qF "$key" "$work/out" || fail 'root cannot list the keys with serf'
 on 2 setpriv --reuid=65534 --regid=65534 --clear-groups hearsay keys list >"$work/out" 2>&1 && fail 'nobody may list the keys'
 grep -qF "$key" "$work/out" && fail 'nobody reads the key'
+
+# RPC is closed to others. Root needs no flag, and neither do handlers and checks.
+as_nobody() { # N GROUP COMMAND…
+    host=$1 group=$2
+    shift 2
+    on "$host" setpriv --reuid=65534 --regid="$group" --clear-groups "$@"
+}
+as_nobody 2 65534 hearsay event deploy v0 >"$work/out" 2>&1 && fail 'nobody fires an event'
+has_line "$work/out" 'sudo, or let a group of yours read /etc/hearsay/rpc.token' || fail 'nobody is not told what to do'
+on 2 install -m 640 -g adm /etc/hearsay/rpc.token /etc/hearsay/rpc.new
+on 2 mv /etc/hearsay/rpc.new /etc/hearsay/rpc.token
+as_nobody 2 4 hearsay members >"$work/out" 2>&1 || fail 'a group that may read the token cannot use it'
+on 2 sh -c 'cat >/etc/hearsay/asking.json && systemctl reload hearsay' <<END || fail 'n2 does not reload'
+{"event_handlers": ["user:ask=hearsay kv put asked yes"],
+ "services": [{"name": "asking", "port": 1, "checks": [{"script": "hearsay members", "interval": "1s"}]}]}
+END
+within 'a check reaches its agent' on 2 sh -c 'hearsay service checks | grep -q "^asking *passing"'
+on 1 hearsay event --coalesce=false ask >/dev/null
+within 'a handler reaches its agent' on 1 hearsay kv get asked
+on 2 sh -c 'rm /etc/hearsay/asking.json && systemctl reload hearsay'
+
+# This agent would accept the token, but it has another address, and an ordinary user runs it.
+on 2 sh -ec 'HEARSAY_RPC_AUTH=$(cat /etc/hearsay/rpc.token) timeout 100 setpriv --reuid=65534 --regid=65534 --clear-groups \
+        hearsay agent --node other --bind 127.0.0.1:7000 --rpc-addr 127.0.0.1:7001 >/dev/null 2>&1 & trap "kill $!" EXIT
+    export HEARSAY_RPC_ADDR=127.0.0.1:7001
+    until hearsay members --rpc-auth @/etc/hearsay/rpc.token >/dev/null 2>&1; do kill -0 $! && sleep 0.1 || exit 1; done
+    hearsay members 2>&1 | grep -q "Authentication required"
+    HEARSAY_SELF_RPC_ADDR=127.0.0.1:7001 HEARSAY_SELF_TOKEN_FILE=/etc/hearsay/rpc.token hearsay members 2>&1 | grep -q "Authentication required"' ||
+    fail 'a command sends the token to another agent'
 
 manual 'Keys' 1
 says '\[3/3\]'
@@ -202,8 +231,7 @@ serves() { # NAME
     on 3 curl -skv https://127.0.0.1:7380/healthz 2>&1 | grep -q "subject: CN=$1"
 }
 manual 'Tokens and HTTPS' 1
-on 3 setpriv --reuid=65534 --regid=65534 --clear-groups hearsay members --rpc-auth @/etc/hearsay/rpc.token 2>/dev/null && fail 'nobody reads the token'
-: >"$work/over3/root/etc/hearsay/rpc.token"
+as_nobody 3 65534 hearsay members --rpc-auth @/etc/hearsay/rpc.token 2>/dev/null && fail 'nobody reads the token'
 certify first /root/privkey.pem /root/fullchain.pem
 manual 'Tokens and HTTPS' 2
 serves first || fail 'no HTTPS'
@@ -211,6 +239,12 @@ certify second /etc/hearsay/http.key /etc/hearsay/http.crt
 on 3 systemctl reload hearsay
 within 'the renewed certificate is served' serves second
 on 3 curl -skf -H "Authorization: Bearer $(on 1 cat /etc/hearsay/http-read.token)" https://127.0.0.1:7380/metrics >/dev/null || fail 'no metrics'
+manual 'Tokens and HTTPS' 3
+web_gets() { # PATH STATUS
+    [ "$(on 3 curl -sk -o /dev/null -w '%{http_code}' -H "Authorization: Bearer $(on 3 cat /etc/hearsay/web.token)" "https://127.0.0.1:7380$1")" = "$2" ]
+}
+within 'the narrow token reads its prefix' web_gets '/v1/kv/config/web/?keys' 200
+web_gets /v1/kv/motd 403 || fail 'the narrow token reads another key'
 all_see 3
 warned_only_of 'Join failed.*nobody listens|certificate-not-loaded|gate.* slow,' # true: n2 or the reload may be late, and a script waited
 

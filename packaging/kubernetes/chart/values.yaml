@@ -24,6 +24,9 @@ store:
 # Set it if a tool renders the chart without the cluster (Argo CD, helm template), or each rendering has new secrets.
 existingSecret: ""
 
+# A Secret of yours whose entry tokens.json has {"http_tokens": [...]}: HTTP tokens with narrow rights. The agents follow its changes.
+httpTokensSecret: ""
+
 # The gossip label, which cannot change later. "auto" is NAMESPACE/NAME, unless the cluster already runs without a label. "" is none.
 label: auto
 

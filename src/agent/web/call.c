@@ -17,6 +17,11 @@ struct web_later {
 
 /* ---- parameters ---- */
 
+bool call_is_reading(const struct call *call)
+{
+    return strcmp(call->request->method, "GET") == 0 || strcmp(call->request->method, "HEAD") == 0;
+}
+
 const char *call_parameter_at(const struct call *call, size_t position)
 {
     return position < HTTP_ARGUMENTS ? call->request->arguments[position] : NULL;

@@ -48,6 +48,10 @@
 {{- $ids = append $ids $id }}
 {{- end }}
 
+{{- if $config.http_tokens }}
+{{- include "hearsay.refuse" "config.http_tokens would stand in a ConfigMap: put the list into a Secret, and set httpTokensSecret" }}
+{{- end }}
+
 {{- /* The keys fit together. Tags are counted as Serf encodes them. */}}
 {{- $tags := merge (pick $config "role") ($config.tags | default dict) }}
 {{- $bytes := ternary 2 4 (lt (len $tags) 16) }}

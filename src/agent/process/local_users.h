@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * RPC and the other users of this host. With a token, the agent tells its own scripts which file holds it, so that their commands work
+ * without a flag (cli/credential.h). Without one, it says once that every user can run handlers and send files.
+ */
+#ifndef HEARSAY_AGENT_PROCESS_LOCAL_USERS_H
+#define HEARSAY_AGENT_PROCESS_LOCAL_USERS_H
+
+#include "agent/agent.h"
+
+struct local_users {
+    struct agent *agent;
+    struct hearsay_address rpc;
+    bool has_warned;
+};
+
+/* Call it before the first script starts. rpc is the address that the agent listens on. */
+void local_users_open(struct local_users *users, struct agent *agent, const struct hearsay_address *rpc);
+
+#endif
