@@ -92,9 +92,10 @@ function drawRace(race, lastRound, now) {
   heard.forEach(({by}, node) => {
     if (by && knows(node)) pen.line([at[by.node], at[node]], mode, size / 4.5);
   });
+  const hasOutline = size > 4; // outlines of many small dots would take most of a frame's time
   at.forEach((point, node) => {
-    if (knows(node)) pen.dot(point, node === run.keys[0].node ? 9 : size, mode, 'paper', 1);
-    else pen.dot(point, size, 'paper', 'dim', 1);
+    if (knows(node)) pen.dot(point, node === run.keys[0].node ? 9 : size, mode, hasOutline && 'paper', 1);
+    else pen.dot(point, size, hasOutline ? 'paper' : 'grey', hasOutline && 'dim', 1);
   });
 
   if (hasBegun && round > 0 && now < race.doneAt) pen.pill(`round ${round}`, polar(centre, radius(WRITE_AT + round * run.round), 0), mode);
