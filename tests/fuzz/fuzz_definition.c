@@ -26,7 +26,8 @@ static void try_definition(const json_t *object)
         struct hearsay_bytes entry = bytes_of(value, extras_write(&extras, 0, value, size));
         extras_read(entry, &again);
         struct hearsay_service_weights weights = hearsay_service_decode_weights(entry);
-        FUZZ_CHECK(weights.passing == d.weights.passing && weights.warning == d.weights.warning && weights.is_standby == d.weights.is_standby);
+        FUZZ_CHECK(weights.passing == d.weights.passing && weights.warning == d.weights.warning &&
+                   weights.is_standby == d.weights.is_standby);
         FUZZ_CHECK(hearsay_service_decode(entry, &decoded) && bytes_equal(again.host, extras.host) && again.check_count == d.check_count);
     } else {
         FUZZ_CHECK(complaint.text[0] != '\0');

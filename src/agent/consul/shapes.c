@@ -72,8 +72,8 @@ void shapes_service(struct call *call, const struct hearsay_service *service, st
                          field_text(KEY("Address"), extras.host.size > 0 ? extras.host : bytes_of_string(HOST_TEXT(&own.address))),
                          field_uint(KEY("Port"), service->address.port),
                          field_map(KEY("Weights"), FIELDS(field_uint("Passing", weights.passing), field_uint("Warning", weights.warning))),
-                         FIELD_IF(weights.is_standby, field_bool(KEY("Standby"), true)),
-                         field_bool(KEY("EnableTagOverride"), false), FIELD_IF(is_flat, field_str("ServiceKind", ""))));
+                         FIELD_IF(weights.is_standby, field_bool(KEY("Standby"), true)), field_bool(KEY("EnableTagOverride"), false),
+                         FIELD_IF(is_flat, field_str("ServiceKind", ""))));
     instances_put_labels(service, KEY("Tags"), KEY("Meta"), out);
 }
 

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * States what must hold in the core's main structs between two turns. Stories and the search check it, so a struct that goes wrong fails a
+ * test before its effect shows. The library does not contain this code.
+ */
+#ifndef HEARSAY_SIM_INVARIANTS_H
+#define HEARSAY_SIM_INVARIANTS_H
+
+struct hearsay_node;
+
+/* Returns an invariant that the node breaks, or NULL. Its cost grows with the members, timers and streams, but not with the store. */
+const char *invariants_broken(const struct hearsay_node *node);
+
+#endif
