@@ -30,6 +30,18 @@ def a_corrected_address_costs_one_leave_and_one_join(lab):
         assert [other.logged(f"EventMember{what}: a ") for what in ("Leave", "Join", "Failed")] == [count, count + 1, 0]
 
 
+def a_member_that_missed_the_move_catches_up(lab):
+    """It has not heard the leave, and the old address still answers its pings."""
+    w = in_both(lab, "w", 1).start_witness("0.0.0.0", "-advertise", "192.168.1.1")
+    other, a = in_both(lab, "other", 2).start(*join("192.168.1.1")), in_both(lab, "a", 3).start(*join("192.168.1.1"))
+    expect_cluster({w: "192.168.1.1", other: "192.168.1.2", a: "192.168.1.3"})
+    other.drop("iifname != lo")
+    restart_at(a, "100.64.0.3", *join("192.168.1.1"))
+    within("it has moved", lambda: w.members().get("a") == "100.64.0.3")
+    other.mend()
+    expect_cluster({w: "192.168.1.1", other: "192.168.1.2", a: "100.64.0.3"})
+
+
 def a_node_behind_nat_recognises_its_old_address(lab):
     """The router forwards both of its addresses, but only from outside."""
     w = Machine(lab, "w", "eth0 internet 203.0.113.1/24").start_witness("203.0.113.1")
@@ -75,5 +87,5 @@ def a_clone_and_a_second_agent_on_the_host_still_exit(lab):
 
 
 QUICK = [a_corrected_address_costs_one_leave_and_one_join, a_clone_and_a_second_agent_on_the_host_still_exit]
-SLOW = [a_node_behind_nat_recognises_its_old_address, a_memberlist_node_recognises_its_old_address]
+SLOW = [a_member_that_missed_the_move_catches_up, a_node_behind_nat_recognises_its_old_address, a_memberlist_node_recognises_its_old_address]
 WITNESSED = [*QUICK, a_node_behind_nat_recognises_its_old_address]
