@@ -7,13 +7,20 @@
 #define BACKLOG_MS 20000 /* the kernel of a frozen process stops accepting when its queue is full */
 #define ORDER_MS 60000   /* an evicted member leaves within this time */
 
+/* A member that stalls reads the clocks of the others late. */
+static bool may_be_feigned(const struct evidence *e, const struct fact *f)
+{
+    return f->kind == FACT_SKEW && tally_of(e, f->subject, FACTS(STARVED), ANY_TIME).facts > 0;
+}
+
 /* Causes that a node recognises by itself. */
 static void find_reported(struct incidents *all, enum cause cause, uint64_t kinds)
 {
     const struct evidence *e = all->evidence;
     for (uint32_t p = 0; p < e->party_count; p++) {
         struct tally reports = tally_of(e, p, kinds, ANY_TIME);
-        if (reports.newest != NULL && e->parties[p].status != HEARSAY_NONE && !incidents_cover(all, reports.newest->kind, NOBODY, p)) {
+        if (reports.newest != NULL && e->parties[p].status != HEARSAY_NONE && !may_be_feigned(e, reports.newest) &&
+            !incidents_cover(all, reports.newest->kind, NOBODY, p)) {
             incident_quote(e, incidents_blame(all, cause, p, reports.first_ms), reports.newest);
         }
     }
