@@ -12,14 +12,18 @@
 #include "core/serf/history.h"
 #include "core/serf/unnumbered.h"
 
-/* Queues a copy of the message, which starts with its type byte. from: never told back at once; NULL = it is ours. At most queue_max wait:
- * what finds no room is counted. life: of its sender, 0 = it has no number. event: NULL for a query, which travels once. */
+/*
+ * Queues a copy of the message, which starts with its type byte. At most queue_max messages wait; the rest are dropped and counted.
+ * from: the member that sent it to us and gets no first copy back; NULL if the message is ours.
+ * life: identifies the sender's sequence; 0 if the message has no number.
+ * event: NULL for a query, which is not repeated.
+ */
 void event_flow_add(struct event_flow *f, struct turn *turn, const struct serf_user_event *event, struct hearsay_bytes message,
                     const struct hearsay_address *from, uint64_t life);
-/* For a node that comes back: the members that pass events to it may believe it dead, and hear from it now. */
+/* Sends our alive message to our predecessors after we return. They may believe us dead, and would pass no events to us. */
 void event_flow_greet(const struct membership *b, struct turn *turn);
 void event_flow_on_timer(struct event_flow *f, struct membership *b, struct turn *turn);
-/* clock: events that are too old to be recognised there are not repeated any more. */
+/* Runs one round of repeats. It drops the events that are too old to be recognised as duplicates at the Lamport time `clock`. */
 void event_flow_on_repeat(struct event_flow *f, struct membership *b, struct turn *turn, const struct history *history, uint64_t clock);
 /* Makes the timer fire at this instant, unless it is set. */
 void event_flow_wake(struct event_flow *f, struct turn *turn, uint64_t at);

@@ -16,7 +16,7 @@
 enum remembered_state {
     REMEMBERED_UNNUMBERED, /* the host has had it without a number */
     REMEMBERED_NUMBERED,   /* history.h delivers it */
-    REMEMBERED_SPENT,      /* it has a number, but the host has had it from a state sync */
+    REMEMBERED_SPENT,      /* it has a number, but the host has already had it from a state sync */
     REMEMBERED_IN_DOUBT,   /* a state sync brought it without a number, so it waits for its numbered copy */
     REMEMBERED_DROPPED     /* it may be one whose number we have skipped, so only a copy from elsewhere reaches the host */
 };
@@ -24,10 +24,10 @@ enum remembered_state {
 struct remembered_event {
     struct remembered_event *next; /* of the same Lamport time, in the order of arrival */
     uint64_t heard_at;             /* host time */
-    struct hearsay_address from;   /* size 0 = unknown, or it is ours */
+    struct hearsay_address from;   /* size 0 if the source is unknown, or the event is ours */
     enum hearsay_heard how;
     enum remembered_state state;
-    uint32_t hash; /* offers name an event by its Lamport time and this */
+    uint32_t hash; /* an offer names an event by its Lamport time and this hash */
     uint32_t name_size, payload_size;
     uint8_t bytes[]; /* name, payload */
 };
@@ -44,9 +44,9 @@ struct event_ring {
 };
 
 void event_ring_deinit(struct event_ring *ring, const struct hearsay_allocator *memory);
-/* The slot for this Lamport time. It forgets the events of an earlier time that had the slot. NULL if memory is out. */
+/* Returns the slot for this Lamport time, and forgets the events of an earlier time in it. Returns NULL if memory is out. */
 struct event_slot *event_ring_claim(struct event_ring *ring, struct turn *turn, uint64_t ltime);
-/* NULL if the slot lacks the event. */
+/* Returns NULL if the slot lacks the event. */
 struct remembered_event *event_ring_find(const struct event_slot *slot, const struct serf_user_event *event);
 /* Does the ring have the event that an offer names? */
 bool event_ring_has(const struct event_ring *ring, uint64_t ltime, uint32_t hash);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See event_start.h.
+ * Keeps the state that says from when on events concern this node. The transitions come first, and the questions about an event follow.
+ * event_start.h has the table of the states.
  */
 #include "core/serf/event_start.h"
 
@@ -30,6 +31,7 @@ void event_start_on_member(struct event_start *start, int64_t at, uint64_t own_e
         start->state = EVENT_START_SNAPSHOT;
         return;
     }
+
     start->state = EVENT_START_NEWCOMER;
     start->since = at;
 }
@@ -74,7 +76,7 @@ void event_start_forget_until(struct event_start *start, int64_t until)
     }
 }
 
-/* For so long, every event has concerned this node. */
+/* Returns for how long every event has concerned this node. */
 static uint32_t membership_ms(const struct event_start *start, const struct turn *turn)
 {
     int64_t ms = start->state == EVENT_START_ALONE ? 0 : ms_since(turn, start->since);
@@ -87,10 +89,12 @@ enum event_merge event_start_on_state(struct event_start *start, const struct tu
         return MERGE_BY_NUMBERS;
     }
     start->has_merged = true;
+
     bool has_past = start->least > 0 && start->state != EVENT_START_NEWCOMER;
     if (!has_past && !replays && clock > start->least) {
         start->least = clock;
     }
+
     switch (start->state) {
     case EVENT_START_JOURNAL:
         return MERGE_BY_NUMBERS;

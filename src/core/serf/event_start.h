@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Which events concern a node that has started. A known position of the sender always decides (history.h). Otherwise the state does:
+ * Decides which events concern a node that has just started, so that it neither repeats old events nor misses new ones. A known position of
+ * the sender always decides (history.h). Otherwise the state does:
  *
  *     state     entered by                      delivers                                      reports as missed
  *     ALONE     creation                        its own events
@@ -22,42 +23,42 @@ enum event_start_state { EVENT_START_ALONE, EVENT_START_NEWCOMER, EVENT_START_JO
 
 struct event_start {
     enum event_start_state state;
-    int64_t since;      /* the start or the join, as in the table */
-    int64_t stopped_at; /* of the former run, by a clock that may be wrong; INT64_MAX = unknown */
+    int64_t since;      /* when the node started or joined, as in the table */
+    int64_t stopped_at; /* when the former run stopped, by a clock that may be wrong; INT64_MAX = unknown */
     uint64_t clock;     /* the former run has had the events up to this Lamport time */
     uint64_t least;     /* events without numbers are delivered from this Lamport time on */
-    bool has_merged;    /* the state of another node */
+    bool has_merged;    /* the node has merged the state of another node */
 };
 
 enum event_fate { FATE_DELIVER, FATE_SKIP, FATE_REPORT };
 
 /* What a state sync does with the events in it. */
 enum event_merge {
-    MERGE_BY_NUMBERS, /* they wait for their numbered copies */
+    MERGE_BY_NUMBERS, /* the events wait for their numbered copies */
     MERGE_MARK_OLD,   /* the same, but those below the clock count as delivered */
-    MERGE_TAKE,       /* a newcomer starts behind them, so it gets them from this state or never */
+    MERGE_TAKE,       /* a newcomer's positions start after these events, so it gets them from this state or never */
     MERGE_START_HERE  /* the same, and it starts at the senders' positions in this state */
 };
 
 void event_start_init(struct event_start *start, int64_t now, uint64_t clock);
-/* Another member is known. own_events: so many have the former runs of this node sent. */
+/* Call it when the node learns of another member. own_events: how many events the former runs of this node have sent. */
 void event_start_on_member(struct event_start *start, int64_t at, uint64_t own_events);
 void event_start_on_journal(struct event_start *start, int64_t joined_at);
 /* See hearsay_restore_clock and hearsay_restore_downtime. */
 void event_start_on_clock(struct event_start *start, const struct turn *turn, uint64_t clock, uint32_t age_ms);
 void event_start_on_downtime(struct event_start *start, int64_t stopped_at);
-/* So much time may have passed that our clock has not counted. */
+/* Moves the start back by `ms`, because our clock may have missed that much time. */
 void event_start_on_lost_time(struct event_start *start, uint64_t ms);
-/* The node can no longer tell earlier events from repeats. */
+/* Moves the start forward to `until`, because the node can no longer tell earlier events from repeats. */
 void event_start_forget_until(struct event_start *start, int64_t until);
-/* A state with this event clock has come. */
+/* Decides what to do with the events in another node's state. clock: the event clock of that state. */
 enum event_merge event_start_on_state(struct event_start *start, const struct turn *turn, uint64_t clock, bool replays);
 
-/* ltime: 0 if it is unknown. */
+/* Decides whether the node delivers, skips or reports an event. ltime is 0 if it is unknown. */
 enum event_fate event_start_judge(const struct event_start *start, const struct turn *turn, int64_t sent_at, uint64_t ltime);
-/* The fate of an event that is not delivered. */
+/* Decides whether the node skips or reports an event that it does not deliver. */
 enum event_fate event_start_judge_undelivered(const struct event_start *start, const struct turn *turn, int64_t sent_at, uint64_t ltime);
-/* The node asks for no event that is older. */
+/* Returns the age of the oldest event that the node asks for. */
 uint32_t event_start_horizon_ms(const struct event_start *start, const struct turn *turn);
 uint64_t event_start_least(const struct event_start *start);
 bool event_start_is_alone(const struct event_start *start);

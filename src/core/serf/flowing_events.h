@@ -23,8 +23,8 @@ struct event_flow {
     struct ring_message *repeated; /* where the next repeat goes on; NULL = at the first */
     uint32_t queries, own_unsent;
     struct timer repeat;
-    struct ring_links links; /* those whom we tell first */
-    uint64_t tokens_at;      /* the pace: the bucket is full again at this instant */
+    struct ring_links links; /* our successors on the rings, which get the first copies */
+    uint64_t tokens_at;      /* limits the rate: the token bucket is full again at this instant */
 };
 
 static inline void flowing_init(struct event_flow *f)

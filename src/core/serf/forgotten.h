@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: MIT
  *
- * Members that this node has reaped or pruned, or that left before it came. A node that missed that still tells of their life or their
- * failure (failures.h), which must not bring them back. Each is kept for reconnect_timeout_ms; by then every other node has reaped it too.
+ * Keeps tombstones of the members that this node has reaped or pruned, or that left before it joined. A node that missed this still reports
+ * them as alive or failed (failures.h), which must not bring them back. Each tombstone stays for reconnect_timeout_ms; by then every other
+ * node has reaped the member too.
  */
 #ifndef HEARSAY_SERF_FORGOTTEN_H
 #define HEARSAY_SERF_FORGOTTEN_H
 
 #include "core/turn/turn.h"
 
-#define FORGOTTEN_MAX 4096 /* the oldest makes room */
+#define FORGOTTEN_MAX 4096 /* a full list drops its oldest entries */
 
 struct forgotten {
     struct forgotten_member {
         uint64_t hash;        /* of its name */
-        uint64_t ltime;       /* of its last intent; a later life has a later one */
+        uint64_t ltime;       /* of its last intent; a member that rejoins has a later one */
         uint64_t at;          /* host time; may lie before zero */
-        uint32_t incarnation; /* its last; 0 = unknown */
+        uint32_t incarnation; /* the last that we know; 0 = unknown */
         bool is_pruned;
         bool has_left;
     } * list; /* ordered by hash */

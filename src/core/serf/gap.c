@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See gap.h.
+ * Decides how long a node searches for a missing message. Giving up early loses an event, and giving up late holds up the sender's later
+ * events. A table sets the time by what the sender and the other members have answered.
  */
 #include "core/serf/gap.h"
 
@@ -17,6 +18,7 @@ uint64_t gap_patience_us(enum gap_sender sender, enum gap_members members, bool 
         [GAP_SENDER_FAILED] = {600, 30, 10, 10},
         [GAP_SENDER_GONE] = {600, 30, 10, 10},
     };
+
     bool may_return = sender == GAP_SENDER_SILENT || sender == GAP_SENDER_FAILED;
     if (can_wait && may_return) {
         return GAP_FOREVER;
@@ -26,15 +28,18 @@ uint64_t gap_patience_us(enum gap_sender sender, enum gap_members members, bool 
 
 enum gap_step gap_next_step(const struct gap *gap, uint64_t now, uint64_t patience_us, uint64_t far_us)
 {
-    if (patience_us == GAP_FOREVER || (patience_us != 0 && now - gap->since < patience_us + 10 * far_us)) {
+    bool has_time_left = patience_us != 0 && now - gap->since < patience_us + 10 * far_us;
+    if (patience_us == GAP_FOREVER || has_time_left) {
         return GAP_ASK;
     }
+
     bool has_called = gap->last_call_at > gap->since;
     uint64_t age_us = now - (has_called ? gap->last_call_at : gap->since);
     if (age_us > ANSWER_FRESH_US + 2 * far_us) {
         return GAP_CALL_LAST;
     }
-    return has_called && age_us < LAST_CALL_US + far_us ? GAP_ASK : GAP_GIVE_UP;
+    bool awaits_last_answers = has_called && age_us < LAST_CALL_US + far_us;
+    return awaits_last_answers ? GAP_ASK : GAP_GIVE_UP;
 }
 
 bool gap_note_answer(struct gap *gap, uint32_t slot)

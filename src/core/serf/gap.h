@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The search for the first missing message of one sender, and the rule that ends it. The node asks each member until that one says that
- * it lacks the message. In a large cluster it asks a sample of GAP_SAMPLE members. A member may get the message after it has answered, so
- * a long search ends with a last call to all that have.
+ * Tracks the search for the first missing message of one sender, and decides when it ends. The node asks each member until that one says
+ * that it lacks the message. In a large cluster it asks a sample of GAP_SAMPLE members. A member may get the message after it has answered,
+ * so a long search ends with a last call to all that have answered.
  */
 #ifndef HEARSAY_SERF_GAP_H
 #define HEARSAY_SERF_GAP_H
@@ -12,13 +12,13 @@
 
 #define GAP_SAMPLE 128
 
-/* It starts anew with each progress. */
+/* The search starts anew whenever the sender's next number advances. */
 struct gap {
-    uint64_t ask_at;                   /* 0 = nothing is missing */
-    uint64_t since;                    /* its start, or the last answer that offered the message */
-    uint64_t last_call_at;             /* 0 = there was none */
-    uint64_t kept_from;                /* of the members that have dropped it, the lowest number that one still has; 0 = none has */
-    int64_t gone_at;                   /* host time: the number before that was sent by then */
+    uint64_t ask_at;       /* 0 = nothing is missing */
+    uint64_t since;        /* when the search began, or when an answer last offered the message */
+    uint64_t last_call_at; /* 0 = there was none */
+    uint64_t kept_from;    /* the lowest number still held by a member that has dropped the message; 0 = no member has dropped it */
+    int64_t gone_at;       /* host time by which the number before kept_from was sent */
     uint64_t lacking[GAP_SAMPLE / 64]; /* members that have answered without it, by slot modulo GAP_SAMPLE */
     uint32_t source;                   /* slot of a member that may have it */
     uint32_t asks, answers;
@@ -55,7 +55,7 @@ static inline bool gap_has_answered(const struct gap *gap, uint32_t slot)
     return (gap->lacking[slot % GAP_SAMPLE / 64] >> slot % 64 & 1) != 0;
 }
 
-/* Returns false if that answer is known. */
+/* Notes that the member lacks the message. Returns false if it has said so before. */
 bool gap_note_answer(struct gap *gap, uint32_t slot);
 
 #endif

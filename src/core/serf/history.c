@@ -1,58 +1,36 @@
 /* SPDX-License-Identifier: MIT
  *
- * See history.h.
+ * Stores each sender's numbered messages, delivers them in order, and drops the oldest when the history is full. Gossip may reorder, repeat
+ * or lose a message; the numbers let the host get each event once, or learn that it has missed one.
  */
 #include "core/serf/history.h"
 
 #include "core/base/memory.h"
 #include "core/base/search.h"
+#include "core/serf/history_internal.h"
 #include "core/turn/outbox.h"
 #include "core/wire/message.h"
 
-#define SENDERS_MAX 65536 /* above it the oldest are forgotten */
-#define SENDERS_FEW 1024  /* so many senders of events are remembered for ever */
-#define AGES_DIFFER_US 10000000
 #define LARGE_BYTES_MAX ((size_t)64 << 20)
 #define LARGE_COST_LEAST 16384
-#define LARGE_FETCH_US 3000000 /* for so long a large event of ours is not displaced by the next ones */
-#define OVERTAKEN_US 20000u    /* a message that was only overtaken comes within this */
+#define LARGE_FETCH_US 3000000 /* our later large events do not displace one of ours for this long */
+#define OVERTAKEN_US 20000u    /* a message that was only reordered arrives within this time */
 #define TIDY_APART_US 100000u
-#define NOTICES_SHARE 4           /* notices may take this share of event_history_mib, in addition */
-#define FORMER_WAIT_US 900000000u /* longer than any search, so it ends only a circle of lives that wait for each other */
-#define REVIEW_US 30000000        /* a member that is back has at least this long to ask */
-#define MINUTE_US INT64_C(60000000)
-
-/* All nodes must agree on these two, or their sums differ. */
-static int64_t fact_us(const struct history *h)
-{
-    return h->kind != HISTORY_NOTICES ? 60 * MINUTE_US : MINUTE_US;
-}
-
-static int64_t sender_us(const struct history *h)
-{
-    return h->kind != HISTORY_NOTICES ? MINUTE_US * 60 * 24 : 2 * MINUTE_US;
-}
-
-static int64_t entry_us(const struct history *h, const struct turn *turn)
-{
-    int64_t us = h->kind != HISTORY_NOTICES ? (int64_t)turn->options->event_history_s * 1000000 : MINUTE_US;
-    return h->kind == HISTORY_LARGE && us < 5 * MINUTE_US ? 5 * MINUTE_US : us; /* older members fetch them for so long */
-}
-
-static int64_t host_time(const struct turn *turn, uint32_t age_ms)
-{
-    return (int64_t)turn->host_now - (int64_t)age_ms * 1000;
-}
+#define NOTICES_SHARE 4           /* notices may take event_history_mib divided by this, in addition to the events */
+#define FORMER_WAIT_US 900000000u /* longer than any search, so it only breaks a cycle of lives that wait for each other */
 
 uint32_t history_age_ms(const struct turn *turn, int64_t at)
 {
-    int64_t ms = (host_time(turn, 0) - at) / 1000;
-    return ms < 0 ? 0 : ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
+    int64_t ms = (history_host_time(turn, 0) - at) / 1000;
+    if (ms < 0) {
+        return 0;
+    }
+    return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
 }
 
 bool history_has_expired(const struct history *h, const struct turn *turn, int64_t sent_at)
 {
-    return host_time(turn, 0) - sent_at >= entry_us(h, turn);
+    return history_host_time(turn, 0) - sent_at >= history_entry_lifetime_us(h, turn);
 }
 
 void history_init(struct history *h, enum history_kind kind, struct sketch *sketch)
@@ -78,16 +56,18 @@ void history_deinit(struct history *h, const struct hearsay_allocator *memory)
 /* A newcomer gets the large events of the last minute. */
 static int64_t backdated(const struct history *h, int64_t joined_at)
 {
-    return h->kind == HISTORY_LARGE ? joined_at - MINUTE_US : joined_at;
+    return h->kind == HISTORY_LARGE ? joined_at - HISTORY_MINUTE_US : joined_at;
 }
 
 void history_on_member(struct history *h, const struct turn *turn)
 {
     uint64_t own_events = 0; /* a node that has only run alone has restored no other senders */
     for (uint32_t i = 0; event_start_is_alone(&h->start) && i < h->count; i++) {
-        own_events += h->senders[i]->is_age_restored ? h->senders[i]->end - 1 : 0;
+        if (h->senders[i]->is_age_restored) {
+            own_events += h->senders[i]->end - 1;
+        }
     }
-    event_start_on_member(&h->start, backdated(h, host_time(turn, 0)), own_events);
+    event_start_on_member(&h->start, backdated(h, history_host_time(turn, 0)), own_events);
 }
 
 void history_restore_join(struct history *h, int64_t at)
@@ -102,16 +82,16 @@ void history_wake(struct history *h, struct turn *turn, uint64_t at)
     }
 }
 
-static void wake_by_host_time(struct history *h, struct turn *turn, int64_t at)
+void history_wake_by_host_time(struct history *h, struct turn *turn, int64_t at)
 {
-    int64_t in = at - host_time(turn, 0);
+    int64_t in = at - history_host_time(turn, 0);
     history_wake(h, turn, turn->now + (in > 0 ? (uint64_t)in : 0) + TIDY_APART_US);
 }
 
-static void wake_for_entries(struct history *h, struct turn *turn)
+void history_wake_for_entries(struct history *h, struct turn *turn)
 {
-    int64_t expiry = h->oldest->sent_at + entry_us(h, turn), review = h->reviewed_at + REVIEW_US;
-    wake_by_host_time(h, turn, h->kind != HISTORY_NOTICES && review < expiry ? review : expiry);
+    int64_t expiry = h->oldest->sent_at + history_entry_lifetime_us(h, turn), review = h->reviewed_at + HISTORY_REVIEW_US;
+    history_wake_by_host_time(h, turn, h->kind != HISTORY_NOTICES && review < expiry ? review : expiry);
 }
 
 /* ---- senders ---- */
@@ -132,10 +112,17 @@ struct history_sender *history_find(const struct history *h, uint64_t life)
 static bool reserve_sender(struct history *h, struct turn *turn)
 {
     uint32_t capacity = h->count < h->capacity ? h->capacity : 2 * h->capacity + 4;
-    void *senders = capacity == h->capacity ? h->senders : memory_resize(turn->memory, h->senders, capacity * sizeof(void *));
-    h->senders = senders != NULL ? senders : h->senders;
-    h->capacity = senders != NULL ? capacity : h->capacity;
-    return senders != NULL;
+    void *senders = h->senders;
+    if (capacity != h->capacity) {
+        senders = memory_resize(turn->memory, h->senders, capacity * sizeof(void *));
+    }
+    if (senders == NULL) {
+        return false;
+    }
+
+    h->senders = senders;
+    h->capacity = capacity;
+    return true;
 }
 
 static struct history_sender *find_or_add(struct history *h, struct turn *turn, uint64_t life, struct hearsay_bytes name)
@@ -144,29 +131,36 @@ static struct history_sender *find_or_add(struct history *h, struct turn *turn, 
     if (s != NULL) {
         return s;
     }
-    bool has_room = h->count < SENDERS_MAX + SENDERS_MAX / 4 || life == h->life;
-    s = has_room && reserve_sender(h, turn) ? memory_zeros(turn->memory, sizeof *s + name.size + 1) : NULL;
-    if (s == NULL) {
-        *(has_room ? &turn->counters->drop_no_memory : &turn->counters->drop_queue_full) += 1;
+
+    bool has_room = h->count < HISTORY_SENDERS_MAX + HISTORY_SENDERS_MAX / 4 || life == h->life;
+    if (!has_room) {
+        turn->counters->drop_queue_full++;
         return NULL;
     }
+    s = reserve_sender(h, turn) ? memory_zeros(turn->memory, sizeof *s + name.size + 1) : NULL;
+    if (s == NULL) {
+        turn->counters->drop_no_memory++;
+        return NULL;
+    }
+
     s->life = life;
     s->next = s->end = 1;
-    s->last_at = s->gone_at = host_time(turn, UINT32_MAX);
+    s->last_at = s->gone_at = history_host_time(turn, UINT32_MAX);
     s->succeeded_at = INT64_MIN;
-    s->touched_at = host_time(turn, 0);
+    s->touched_at = history_host_time(turn, 0);
     s->name_size = (uint8_t)name.size;
     bytes_copy(s->name, name.data, name.size);
+
     uint32_t at = sender_index(h, life);
     memmove(h->senders + at + 1, h->senders + at, (h->count++ - at) * sizeof(void *));
     h->senders[at] = s;
-    wake_by_host_time(h, turn, s->touched_at + (h->count > SENDERS_MAX ? 0 : sender_us(h)));
+    history_wake_by_host_time(h, turn, s->touched_at + (h->count > HISTORY_SENDERS_MAX ? 0 : history_sender_lifetime_us(h)));
     return s;
 }
 
-static void update_fact(struct history *h, const struct turn *turn, struct history_sender *s)
+void history_update_fact(struct history *h, const struct turn *turn, struct history_sender *s)
 {
-    uint64_t fact = host_time(turn, 0) - s->last_at < fact_us(h) ? sketch_fact(bytes_mix(s->life, s->end)) : 0;
+    uint64_t fact = history_host_time(turn, 0) - s->last_at < history_fact_lifetime_us(h) ? sketch_fact(bytes_mix(s->life, s->end)) : 0;
     if (fact != s->fact) {
         sketch_toggle(h->sketch, s->fact);
         sketch_toggle(h->sketch, fact);
@@ -180,14 +174,15 @@ static void raise_end(struct history *h, struct turn *turn, struct history_sende
         s->end = end;
         s->last_at = last_at;
         s->is_age_restored = false;
-        s->touched_at = host_time(turn, 0);
-        update_fact(h, turn, s);
-        wake_by_host_time(h, turn, s->fact != 0 ? last_at + fact_us(h) : s->touched_at + sender_us(h));
+        s->touched_at = history_host_time(turn, 0);
+        history_update_fact(h, turn, s);
+        history_wake_by_host_time(h, turn,
+                                  s->fact != 0 ? last_at + history_fact_lifetime_us(h) : s->touched_at + history_sender_lifetime_us(h));
     }
 }
 
-/* If others know numbers of our life that we do not, we run from an old copy of our state. Those numbers are taken. */
-static void check_own(struct history *h, const struct history_sender *s, uint64_t end)
+/* If others know numbers of our life that we do not, we run from an old copy of our state. We then start a new life, to reuse none. */
+static void abandon_life_if_taken(struct history *h, const struct history_sender *s, uint64_t end)
 {
     if (s == h->own && end > s->end) {
         h->own = NULL;
@@ -227,17 +222,21 @@ static size_t cost_of(const struct history *h, size_t size)
 
 static uint64_t bytes_max(const struct history *h, const struct turn *turn)
 {
-    return h->kind == HISTORY_LARGE ? LARGE_BYTES_MAX
-                                    : ((uint64_t)turn->options->event_history_mib << 20) / (h->kind == HISTORY_EVENTS ? 1 : NOTICES_SHARE);
+    if (h->kind == HISTORY_LARGE) {
+        return LARGE_BYTES_MAX;
+    }
+
+    uint64_t bytes = (uint64_t)turn->options->event_history_mib << 20;
+    return h->kind == HISTORY_EVENTS ? bytes : bytes / NOTICES_SHARE;
 }
 
 bool history_is_crowded(const struct history *h, const struct turn *turn, size_t size)
 {
     return h->bytes + cost_of(h, size + 1) > bytes_max(h, turn) && h->oldest != NULL && h->oldest->sender == h->own &&
-           host_time(turn, 0) - h->oldest->came_at < LARGE_FETCH_US;
+           history_host_time(turn, 0) - h->oldest->came_at < LARGE_FETCH_US;
 }
 
-static void drop_oldest(struct history *h, struct turn *turn)
+void history_drop_oldest(struct history *h, struct turn *turn)
 {
     struct history_entry *e = h->oldest;
     struct history_sender *s = e->sender;
@@ -248,7 +247,10 @@ static void drop_oldest(struct history *h, struct turn *turn)
         s->entries = NULL;
         s->first = s->capacity = 0;
     }
-    s->gone_at = e->sent_at > s->gone_at ? e->sent_at : s->gone_at;
+
+    if (e->sent_at > s->gone_at) {
+        s->gone_at = e->sent_at;
+    }
     h->oldest = e->newer;
     h->bytes -= cost_of(h, e->size);
     memory_free(turn->memory, e);
@@ -264,11 +266,32 @@ static bool reserve_entry(struct history_sender *s, struct turn *turn)
         s->first = 0;
         return true;
     }
+
     uint32_t capacity = s->capacity + s->capacity / 2 + 2;
     void *entries = memory_resize(turn->memory, s->entries, capacity * sizeof(void *));
-    s->entries = entries != NULL ? entries : s->entries;
-    s->capacity = entries != NULL ? capacity : s->capacity;
-    return entries != NULL;
+    if (entries == NULL) {
+        return false;
+    }
+    s->entries = entries;
+    s->capacity = capacity;
+    return true;
+}
+
+/* Makes the first event of a life wait for the former life that its stamp names. */
+static void link_former_life(struct history *h, struct turn *turn, struct history_sender *s, const struct serf_stamp *stamp,
+                             uint32_t source)
+{
+    uint64_t age_ms = (uint64_t)stamp->age_ms + stamp->former.before_ms;
+    struct repair_position former = {(uint8_t)h->kind, stamp->former.life, stamp->former.end,
+                                     age_ms < UINT32_MAX ? (uint32_t)age_ms : UINT32_MAX, stamp->sender};
+    s->former_life = former.life;
+    s->former_end = former.end;
+    history_hear_position(h, turn, &former, source, false);
+
+    struct history_sender *awaited = history_find(h, former.life);
+    if (awaited != NULL) {
+        awaited->has_successor = true;
+    }
 }
 
 struct history_entry *history_add(struct history *h, struct turn *turn, const struct serf_stamp *stamp, struct hearsay_bytes message,
@@ -278,46 +301,50 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
     if (s == NULL || (stamp->number < s->next && !origin.is_own) || entry_of(s, stamp->number) != NULL) {
         return NULL;
     }
+
     while (h->oldest != NULL && h->bytes + cost_of(h, message.size + 1) > bytes_max(h, turn)) {
-        drop_oldest(h, turn);
+        history_drop_oldest(h, turn);
     }
     struct history_entry *e = reserve_entry(s, turn) ? memory_resize(turn->memory, NULL, sizeof *e + message.size + 1) : NULL;
     if (e == NULL) {
         turn->counters->drop_no_memory++;
         return NULL;
     }
+
     *e = (struct history_entry){
-        .sender = s, .number = stamp->number, .sent_at = host_time(turn, stamp->age_ms), .size = (uint32_t)message.size + 1};
-    e->came_at = host_time(turn, 0);
+        .sender = s, .number = stamp->number, .sent_at = history_host_time(turn, stamp->age_ms), .size = (uint32_t)message.size + 1};
+    e->came_at = history_host_time(turn, 0);
     e->id = bytes_mix(stamp->life, stamp->number);
-    h->reviewed_at = h->oldest == NULL ? e->came_at : h->reviewed_at;
+    if (h->oldest == NULL) {
+        h->reviewed_at = e->came_at;
+    }
     e->bytes[0] = MESSAGE_USER;
     bytes_copy(e->bytes + 1, message.data, message.size);
+
     uint32_t at = history_index(s, e->number);
     memmove(s->entries + at + 1, s->entries + at, (s->first + s->count++ - at) * sizeof(void *));
     s->entries[at] = e;
-    *(h->oldest == NULL ? &h->oldest : &h->newest->newer) = e;
+    if (h->oldest == NULL) {
+        h->oldest = e;
+    } else {
+        h->newest->newer = e;
+    }
     h->newest = e;
     h->bytes += cost_of(h, e->size);
+
     if (origin.is_own) {
         s->is_anchored = true;
     } else {
-        check_own(h, s, e->number + 1);
+        abandon_life_if_taken(h, s, e->number + 1);
     }
-    s->search.source = s->search.ask_at == 0 ? origin.teller : s->search.source;
+    if (s->search.ask_at == 0) {
+        s->search.source = origin.teller;
+    }
     raise_end(h, turn, s, e->number + 1, e->sent_at);
-    wake_for_entries(h, turn);
+    history_wake_for_entries(h, turn);
+
     if (e->number == 1 && stamp->former.life != 0 && h->kind != HISTORY_NOTICES) {
-        uint64_t age_ms = (uint64_t)stamp->age_ms + stamp->former.before_ms;
-        struct repair_position former = {(uint8_t)h->kind, stamp->former.life, stamp->former.end,
-                                         age_ms < UINT32_MAX ? (uint32_t)age_ms : UINT32_MAX, stamp->sender};
-        s->former_life = former.life;
-        s->former_end = former.end;
-        history_hear_position(h, turn, &former, origin.teller, false);
-        struct history_sender *awaited = history_find(h, former.life);
-        if (awaited != NULL) {
-            awaited->has_successor = true;
-        }
+        link_former_life(h, turn, s, stamp, origin.teller);
     }
     return e;
 }
@@ -329,7 +356,7 @@ uint32_t history_horizon_ms(const struct history *h, const struct turn *turn, co
     if (s->is_anchored) {
         return UINT32_MAX;
     }
-    uint32_t horizon_ms = event_start_horizon_ms(&h->start, turn), remembered_ms = (uint32_t)(sender_us(h) / 1000);
+    uint32_t horizon_ms = event_start_horizon_ms(&h->start, turn), remembered_ms = (uint32_t)(history_sender_lifetime_us(h) / 1000);
     return h->kind == HISTORY_NOTICES && horizon_ms > remembered_ms ? remembered_ms : horizon_ms;
 }
 
@@ -346,13 +373,15 @@ bool history_describe(const struct history *h, const struct turn *turn, const st
                                          .life = e->sender->life,
                                          .number = e->number,
                                          .last_number = e->number,
-                                         .age_us = (uint64_t)(host_time(turn, 0) - e->sent_at),
+                                         .age_us = (uint64_t)(history_host_time(turn, 0) - e->sent_at),
                                          .is_large = h->kind == HISTORY_LARGE};
+
     if (event->is_large) {
         event->name = bytes_of(bytes.data + HISTORY_LARGE_HEAD, bytes.data[HISTORY_LARGE_HEAD - 1]);
         event->payload = bytes_of(event->name.data + event->name.size, bytes.size - HISTORY_LARGE_HEAD - event->name.size);
         return true;
     }
+
     if (!serf_message_decode(bytes, &m) || m.user_event.name.size > HEARSAY_EVENT_HARD_MAX) {
         return false;
     }
@@ -363,7 +392,7 @@ bool history_describe(const struct history *h, const struct turn *turn, const st
     return true;
 }
 
-/* Tells the host about the sender's numbers from the next one up to `end`. False if memory is out. */
+/* Tells the host about the sender's numbers from s->next up to `end`. Returns false if memory is out. */
 static bool notify(struct turn *turn, const struct history_sender *s, struct hearsay_event event, uint64_t end, int64_t sent_at)
 {
     uint64_t lost = turn->counters->drop_no_memory;
@@ -371,30 +400,37 @@ static bool notify(struct turn *turn, const struct history_sender *s, struct hea
     event.life = s->life;
     event.number = s->next;
     event.last_number = end - 1;
-    event.age_us = (uint64_t)(host_time(turn, 0) - sent_at);
+    event.age_us = (uint64_t)(history_host_time(turn, 0) - sent_at);
     outbox_notify(turn->outbox, &event);
     return turn->counters->drop_no_memory == lost;
 }
 
-/* False if the event could not be handed to the host. */
+/* Hands one event to the host, as delivered, missed or skipped. Returns false if memory is out. */
 static bool deliver_one(struct history *h, struct turn *turn, struct history_sender *s, const struct history_entry *e)
 {
     char name[HEARSAY_EVENT_HARD_MAX + 1];
     struct hearsay_past_event past;
     struct hearsay_event event = {.type = HEARSAY_EVENTS_SKIPPED};
+
     if (h->kind == HISTORY_NOTICES) {
         s->is_anchored |= history_concerns_us(h, turn, s, e->sent_at);
         return true;
     }
+
     bool is_readable = history_describe(h, turn, e, &past);
     s->is_anchored |= event_start_judge(&h->start, turn, e->sent_at, past.ltime) == FATE_DELIVER;
-    if (is_readable && s->is_anchored && !e->is_spent && e->sent_at < s->succeeded_at) {
+    bool is_due = is_readable && s->is_anchored && !e->is_spent;
+    if (is_due && e->sent_at < s->succeeded_at) {
         event.type = HEARSAY_EVENTS_MISSED; /* it would come after an event that its sender sent later */
         turn->counters->events_lost++;
-    } else if (is_readable && s->is_anchored && !e->is_spent) {
+    } else if (is_due) {
         bytes_copy(name, past.name.data, past.name.size);
         name[past.name.size] = 0;
-        *(past.is_large ? &turn->counters->large_events_in : &turn->counters->events_in) += 1;
+        if (past.is_large) {
+            turn->counters->large_events_in++;
+        } else {
+            turn->counters->events_in++;
+        }
         event = (struct hearsay_event){.type = past.is_large ? HEARSAY_LARGE_EVENT : HEARSAY_USER_EVENT,
                                        .name = name,
                                        .payload = past.payload,
@@ -409,21 +445,26 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
     return notify(turn, s, event, e->number + 1, e->sent_at);
 }
 
-/* The life that this one continues under the same name, or NULL. The origin of a copied disk has another name, and lives on. */
-static struct history_sender *own_forerunner(const struct history *h, const struct history_sender *s)
+/*
+ * Returns the life that this one continues under the same name, or NULL. The node whose disk was copied has another name and still sends.
+ */
+static struct history_sender *own_former_life(const struct history *h, const struct history_sender *s)
 {
     struct history_sender *former = history_find(h, s->former_life);
     return former != NULL && bytes_equal(bytes_of_string(former->name), bytes_of_string(s->name)) ? former : NULL;
 }
 
-/* A sender that is killed may have sent more events than its journal holds, so its next life may name too low an end. */
+/*
+ * Must the first event wait for the former life? We wait for all its known numbers, because a sender that was killed may have sent more
+ * events than its journal holds, and then names too low an end.
+ */
 static bool awaits_former(const struct history *h, const struct turn *turn, const struct history_sender *s)
 {
     const struct history_sender *former = s->next == 1 ? history_find(h, s->former_life) : NULL;
     if (former == NULL || (s->search.ask_at != 0 && turn->now - s->search.since >= FORMER_WAIT_US)) {
         return false;
     }
-    return former->next < s->former_end || (former->next < former->end && former == own_forerunner(h, s));
+    return former->next < s->former_end || (former->next < former->end && former == own_former_life(h, s));
 }
 
 static void restart_search(struct history_sender *s)
@@ -435,7 +476,7 @@ void history_deliver(struct history *h, struct turn *turn, struct history_sender
 {
     uint32_t at = awaits_former(h, turn, s) ? UINT32_MAX : history_index(s, s->next);
     for (; at < s->first + s->count && s->entries[at]->number == s->next && deliver_one(h, turn, s, s->entries[at]); at++) {
-        struct history_sender *former = s->next == 1 ? own_forerunner(h, s) : NULL;
+        struct history_sender *former = s->next == 1 ? own_former_life(h, s) : NULL;
         if (former != NULL) {
             former->succeeded_at = s->entries[at]->sent_at;
         }
@@ -443,6 +484,7 @@ void history_deliver(struct history *h, struct turn *turn, struct history_sender
         s->next++;
         restart_search(s);
     }
+
     if (s->next < s->end && s->search.ask_at == 0) {
         s->search.since = turn->now;
         s->search.ask_at = turn->now + OVERTAKEN_US + turn->far_us / 2;
@@ -475,14 +517,17 @@ bool history_add_own(struct history *h, struct turn *turn, struct hearsay_bytes 
     if (!features_repair(turn->options)) {
         return true;
     }
+
     struct serf_stamp stamp = {.life = history_own_life(h, turn, self), .number = h->own == NULL ? 1 : h->own->end, .sender = self};
     stamp = history_stamp(h, turn, stamp, h->restored[0]);
     serf_stamp_encode(w, &stamp);
+
     struct history_origin origin = {.teller = UINT32_MAX, .is_own = true};
     if (w->is_full || history_add(h, turn, &stamp, bytes_of(w->data + 1, w->size - 1), origin) == NULL) {
         *w = plain;
         return false;
     }
+
     h->own = history_find(h, stamp.life);
     history_deliver(h, turn, h->own);
     return true;
@@ -492,21 +537,32 @@ void history_skip(struct history *h, struct turn *turn, struct history_sender *s
 {
     uint32_t at = history_index(s, s->next);
     is_silent |= !s->is_anchored && event_start_judge(&h->start, turn, gone_at, 0) == FATE_SKIP;
-    to = at < s->first + s->count && s->entries[at]->number < to ? s->entries[at]->number : to < s->end ? to : s->end;
+    if (at < s->first + s->count && s->entries[at]->number < to) {
+        to = s->entries[at]->number;
+    } else if (to > s->end) {
+        to = s->end;
+    }
+
     if (to > s->next && h->kind != HISTORY_NOTICES) {
         if (!notify(turn, s, (struct hearsay_event){.type = is_silent ? HEARSAY_EVENTS_SKIPPED : HEARSAY_EVENTS_MISSED}, to, gone_at)) {
-            history_deliver(h, turn, s); /* the search goes on, and ends here again */
+            history_deliver(h, turn, s); /* memory is out: the search goes on, and gives up again later */
             return;
         }
-        turn->counters->events_lost += is_silent ? 0 : to - s->next;
-        s->is_anchored |= !is_silent && event_start_has_exact_positions(&h->start); /* else the former run may have had later ones */
+        if (!is_silent) {
+            turn->counters->events_lost += to - s->next;
+            s->is_anchored |= event_start_has_exact_positions(&h->start); /* otherwise the former run may have had later events */
+        }
         h->skipped_at = turn->host_now;
     }
+
     if (to > s->next) {
-        s->gone_at = gone_at > s->gone_at ? gone_at : s->gone_at;
+        if (gone_at > s->gone_at) {
+            s->gone_at = gone_at;
+        }
         s->next = to;
         restart_search(s);
     }
+
     history_deliver(h, turn, s);
 }
 
@@ -514,20 +570,23 @@ void history_skip(struct history *h, struct turn *turn, struct history_sender *s
 
 void history_hear_position(struct history *h, struct turn *turn, const struct repair_position *position, uint32_t teller, bool starts_here)
 {
-    int64_t last_at = host_time(turn, position->age_ms);
+    int64_t last_at = history_host_time(turn, position->age_ms);
     bool is_past = position->age_ms > history_horizon_ms(h, turn, &(struct history_sender){.is_anchored = false});
-    bool is_old = host_time(turn, 0) - last_at >= sender_us(h);
-    bool is_forgotten = h->kind == HISTORY_NOTICES ? is_old : is_past && h->count >= (is_old ? SENDERS_FEW : SENDERS_MAX - SENDERS_MAX / 4);
+    bool is_old = history_host_time(turn, 0) - last_at >= history_sender_lifetime_us(h);
+    uint32_t senders_most = is_old ? HISTORY_SENDERS_FEW : HISTORY_SENDERS_MAX - HISTORY_SENDERS_MAX / 4;
+    bool is_forgotten = h->kind == HISTORY_NOTICES ? is_old : is_past && h->count >= senders_most;
     struct history_sender *s = is_forgotten ? history_find(h, position->life) : find_or_add(h, turn, position->life, position->sender);
     if (s == NULL) {
         return;
     }
-    check_own(h, s, position->end);
+
+    abandon_life_if_taken(h, s, position->end);
     raise_end(h, turn, s, position->end, last_at);
     if (s->is_age_restored && position->end == s->end && last_at < s->last_at) {
         s->last_at = last_at;
-        update_fact(h, turn, s);
+        history_update_fact(h, turn, s);
     }
+
     if (position->end > s->next && teller != UINT32_MAX && s->search.asks == 0) {
         s->search.source = teller;
     }
@@ -547,107 +606,38 @@ void history_put_position(const struct history *h, const struct turn *turn, cons
 bool history_restore(struct history *h, struct turn *turn, const struct repair_position *position, bool is_own, bool is_exact)
 {
     struct history_sender *s = find_or_add(h, turn, position->life, position->sender);
-    if (s != NULL) {
-        raise_end(h, turn, s, position->end, host_time(turn, position->age_ms));
-        s->next = position->end > s->next ? position->end : s->next;
-        s->gone_at = s->last_at;
-        s->is_anchored = is_exact;
-        s->is_age_restored = true;
+    if (s == NULL) {
+        return false;
     }
-    if (s != NULL && is_own) {
+
+    raise_end(h, turn, s, position->end, history_host_time(turn, position->age_ms));
+    if (position->end > s->next) {
+        s->next = position->end;
+    }
+    s->gone_at = s->last_at;
+    s->is_anchored = is_exact;
+    s->is_age_restored = true;
+
+    if (is_own) {
         h->restored[1] = h->restored[0];
         h->restored[0] = s->life;
     }
-    return s != NULL;
+    return true;
 }
 
 uint64_t history_restored_before(const struct history *h, const struct history_sender *s)
 {
+    if (s->life == h->restored[0]) {
+        return h->restored[1];
+    }
+
     const struct history_sender *former = NULL;
-    for (uint32_t i = 0; i < h->count && s->life != h->restored[0]; i++) {
+    for (uint32_t i = 0; i < h->count; i++) {
         const struct history_sender *other = h->senders[i];
         bool is_earlier = other != s && other->last_at <= s->last_at && bytes_equal(bytes_of_string(other->name), bytes_of_string(s->name));
-        former = is_earlier && (former == NULL || other->last_at > former->last_at) ? other : former;
-    }
-    return s->life == h->restored[0] ? h->restored[1] : former != NULL ? former->life : 0;
-}
-
-/* ---- forgetting ---- */
-
-bool history_wants_review(const struct history *h, const struct turn *turn)
-{
-    return h->kind != HISTORY_NOTICES && h->oldest != NULL && host_time(turn, 0) - h->reviewed_at >= REVIEW_US;
-}
-
-void history_review(struct history *h, const struct turn *turn, uint32_t away_ms)
-{
-    h->reviewed_at = host_time(turn, 0);
-    h->needed_from[1] = h->needed_from[0];
-    h->needed_from[0] = host_time(turn, away_ms) - MINUTE_US; /* it was away before anybody noticed */
-}
-
-int64_t history_needed_from(const struct history *h)
-{
-    return h->needed_from[0] < h->needed_from[1] ? h->needed_from[0] : h->needed_from[1];
-}
-
-static bool is_expired(const struct history *h, const struct turn *turn, const struct history_entry *e)
-{
-    int64_t now = host_time(turn, 0);
-    return history_has_expired(h, turn, e->sent_at) || (now - e->came_at >= MINUTE_US && e->sent_at < history_needed_from(h));
-}
-
-/* Senders that have not changed since this host time are forgotten. If there are too many, that is the oldest eighth of their time. */
-static int64_t forgotten_until(const struct history *h, int64_t now)
-{
-    int64_t first = now;
-    for (uint32_t i = 0; i < h->count && h->count > SENDERS_MAX; i++) {
-        const struct history_sender *s = h->senders[i];
-        first = s != h->own && s->next == s->end && s->touched_at < first ? s->touched_at : first;
-    }
-    return first < now ? first + (now - first) / 8 : h->kind == HISTORY_NOTICES || h->count > SENDERS_FEW ? now - sender_us(h) : INT64_MIN;
-}
-
-/* We could no longer tell its events from new ones, so those of their age concern us no more. */
-static void forget_sender(struct history *h, struct turn *turn, struct history_sender *s)
-{
-    int64_t half_age = (host_time(turn, 0) - s->last_at) / 2, until = s->last_at + (half_age < AGES_DIFFER_US ? half_age : AGES_DIFFER_US);
-    if (h->kind != HISTORY_NOTICES) {
-        event_start_forget_until(&h->start, until);
-    }
-    sketch_toggle(h->sketch, s->fact);
-    memory_free(turn->memory, s->entries);
-    memory_free(turn->memory, s);
-}
-
-void history_tidy(struct history *h, struct turn *turn)
-{
-    int64_t now = host_time(turn, 0), until = forgotten_until(h, now);
-    uint32_t kept = 0;
-    while (h->oldest != NULL && (is_expired(h, turn, h->oldest) || h->oldest->came_at <= until)) {
-        drop_oldest(h, turn);
-    }
-    if (h->oldest != NULL) {
-        wake_for_entries(h, turn);
-    }
-    for (uint32_t i = 0; i < h->count; i++) {
-        struct history_sender *s = h->senders[i];
-        bool is_needed = s == h->own || s->count > 0 || (s->next < s->end && h->kind != HISTORY_NOTICES);
-        update_fact(h, turn, s);
-        if (!is_needed && s->touched_at <= until) {
-            forget_sender(h, turn, s);
-            continue;
-        }
-        h->senders[kept++] = s;
-        if (s->fact != 0 || (!is_needed && until != INT64_MIN)) {
-            wake_by_host_time(h, turn, s->fact != 0 ? s->last_at + fact_us(h) : s->touched_at + sender_us(h));
-        }
-        if (s->search.ask_at != 0) {
-            history_wake(h, turn, s->search.ask_at);
+        if (is_earlier && (former == NULL || other->last_at > former->last_at)) {
+            former = other;
         }
     }
-    h->count = kept;
-    if (kept > SENDERS_MAX) {
-        wake_by_host_time(h, turn, now);
-    }
+    return former != NULL ? former->life : 0;
 }

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * Numbered messages, by sender. A sender has a random life and counts from 1. A life's first event names the sender's
- * former life, if it knows one, and waits for that life's events. A node has three histories:
- *  - User events. Each sender's are delivered once and in order, or reported as missed.
- *  - Notices: queries and intents. They count as they come, and are only kept for a minute.
- *  - Large events, as user events. Their lives are even, and all others odd. Their entries are fetched (replication/large_events.h).
- * Recent messages are kept for members that missed them. This file sends nothing: catch_up.c asks and answers.
+ * Keeps numbered messages by sender, so that a node notices gaps and can resend what others missed. A sender draws a random id for its
+ * sequence, called its life, and counts from 1. The first event of a life names the sender's former life, if it knows one, and waits for
+ * that life's events. A node has three histories:
+ *  - User events. The node delivers each sender's events once and in order, or reports them as missed.
+ *  - Notices, which are queries and intents. They take effect on arrival, and are kept for only a minute.
+ *  - Large events, which follow the rules of user events. Their lives are even, and all others are odd. Members fetch their entries
+ *    (replication/large_events.h).
+ * This file sends nothing: catch_up.c asks and answers.
  */
 #ifndef HEARSAY_SERF_HISTORY_H
 #define HEARSAY_SERF_HISTORY_H
@@ -21,26 +23,28 @@
 
 enum history_kind { HISTORY_EVENTS, HISTORY_NOTICES, HISTORY_LARGE, HISTORY_KINDS };
 
-#define HISTORY_LARGE_HEAD 9 /* of a large event: a number that makes it unique 8, size of the name 1; then name and payload */
+#define HISTORY_LARGE_HEAD 9 /* a large event begins with a unique number (8 bytes) and the size of its name (1); name and payload follow  \
+                              */
 
 struct history_entry {
-    struct history_entry *newer; /* by arrival, of any sender */
+    struct history_entry *newer; /* the next to arrive, from any sender */
     struct history_sender *sender;
-    uint64_t number, id;      /* id: by which it is fetched */
-    int64_t sent_at, came_at; /* host times; the first at the latest */
+    uint64_t number, id;      /* members fetch the message by its id */
+    int64_t sent_at, came_at; /* host times; the message was sent at sent_at or earlier */
     uint32_t size;
-    bool is_spent;    /* the host has had it without its number */
-    bool is_withheld; /* no judge has approved it, so nobody gets it from us */
+    bool is_spent;    /* the host has already had the event, without its number */
+    bool is_withheld; /* the host's judge has not approved it, so we pass it to nobody */
     uint8_t bytes[];  /* a type byte, then the user message with its stamp, or the large event */
 };
 
 struct history_sender {
     uint64_t life;
-    uint64_t next;                        /* all numbers below are delivered or skipped */
-    uint64_t end;                         /* one more than the highest number that is known to exist */
-    uint64_t fact;                        /* stands in the sketch; 0 = none */
-    int64_t last_at, gone_at, touched_at; /* host times: end - 1 was sent; the newest that is not kept was sent; the last change */
-    struct history_entry **entries;       /* by number, from `first` on */
+    uint64_t next; /* all numbers below are delivered or skipped */
+    uint64_t end;  /* one more than the highest number that is known to exist */
+    uint64_t fact; /* the hash that represents this sender in the sketch; 0 = none */
+    /* Host times: when number end - 1 was sent, when the newest message that we do not keep was sent, and when `end` last grew. */
+    int64_t last_at, gone_at, touched_at;
+    struct history_entry **entries; /* by number, from `first` on */
     uint32_t first, count, capacity;
     uint64_t former_life, former_end; /* our number 1 waits for that life's numbers below former_end */
     int64_t succeeded_at;             /* host time of the next life's first event, once that is delivered */
@@ -55,7 +59,7 @@ struct history_sender {
 struct history {
     enum history_kind kind;
     struct sketch *sketch;           /* has a fact for each sender that has sent lately */
-    struct history_sender **senders; /* by life */
+    struct history_sender **senders; /* sorted by life */
     uint32_t count, capacity;
     uint64_t life;              /* ours; 0 = not chosen yet */
     struct history_sender *own; /* NULL = that life has no message yet */
@@ -70,7 +74,7 @@ struct history {
 
 void history_init(struct history *h, enum history_kind kind, struct sketch *sketch);
 void history_deinit(struct history *h, const struct hearsay_allocator *memory);
-/* Another member is known. */
+/* Call it when the node learns of another member. */
 void history_on_member(struct history *h, const struct turn *turn);
 /* A former run became a member at this host time. */
 void history_restore_join(struct history *h, int64_t at);
@@ -81,34 +85,38 @@ static inline enum history_kind history_kind_of(uint64_t life)
 }
 
 struct history_origin {
-    uint32_t teller; /* slot, or UINT32_MAX */
-    bool is_own;     /* of this life or a former one */
+    uint32_t teller; /* the slot of the member that sent it to us, or UINT32_MAX */
+    bool is_own;     /* this node sent it, in this life or a former one */
 };
 
-/* Keeps a message, given without its first byte. NULL if it is known, or if memory is out. Call history_deliver next. */
+/* Keeps a message, given without its first byte. Returns NULL if it is known, or if memory is out. Call history_deliver next. */
 struct history_entry *history_add(struct history *h, struct turn *turn, const struct serf_stamp *stamp, struct hearsay_bytes message,
                                   struct history_origin origin);
-/* Appends the stamp to a message of ours in w, which begins with MESSAGE_USER, and keeps the message. It delivers an event too. Does
- * nothing if this node does not number its messages. False without memory: then w is as it was. */
+/*
+ * Appends the stamp to our own message in w, which begins with MESSAGE_USER, keeps the message, and delivers it if it is an event. Does
+ * nothing if this node does not number its messages. Returns false if memory is out; then w is unchanged.
+ */
 bool history_add_own(struct history *h, struct turn *turn, struct hearsay_bytes self, struct writer *w);
-/* Our life, which begins now if there is none. */
+/* Returns our life, and draws one if we have none. */
 uint64_t history_own_life(struct history *h, struct turn *turn, struct hearsay_bytes self);
 /* Completes a stamp of ours. former_life came before the life of the stamp, or is 0. */
 struct serf_stamp history_stamp(const struct history *h, const struct turn *turn, struct serf_stamp stamp, uint64_t former_life);
-/* Delivers the sender's events as far as none is missing. */
+/* Delivers the sender's events up to the first gap, and starts a search for that gap. */
 void history_deliver(struct history *h, struct turn *turn, struct history_sender *s);
 /* Was this notice sent while the node was a member? */
 bool history_concerns_us(const struct history *h, const struct turn *turn, const struct history_sender *s, int64_t sent_at);
-/* The numbers below `to` will never come; the newest was sent by gone_at. They are reported as missed, unless is_silent. */
+/* Gives up on the numbers below `to`, the newest of which was sent by gone_at. Reports them as missed, unless is_silent. */
 void history_skip(struct history *h, struct turn *turn, struct history_sender *s, uint64_t to, int64_t gone_at, bool is_silent);
 
 /* Another member says how far a sender has got. starts_here: we begin at that position, unless we have had messages of the sender. */
 void history_hear_position(struct history *h, struct turn *turn, const struct repair_position *position, uint32_t teller, bool starts_here);
 void history_put_position(const struct history *h, const struct turn *turn, const struct history_sender *s, struct writer *w);
-/* The position that a former run had reached. Our own lives come oldest first. Unless is_exact, a run without a journal
- * may have gone further. False without memory. */
+/*
+ * Restores the position that a former run had reached. Pass our own lives oldest first. Unless is_exact, a run without a journal may have
+ * gone further. Returns false if memory is out.
+ */
 bool history_restore(struct history *h, struct turn *turn, const struct repair_position *position, bool is_own, bool is_exact);
-/* The life that came before a restored one under its name, or 0. A copy of a disk has such lives of another member. */
+/* Returns the life that came before a restored one under the same name, or 0. A copied disk holds such lives of another member. */
 uint64_t history_restored_before(const struct history *h, const struct history_sender *s);
 
 struct history_sender *history_find(const struct history *h, uint64_t life);
@@ -116,18 +124,18 @@ struct history_sender *history_find(const struct history *h, uint64_t life);
 struct history_entry *history_find_id(const struct history *h, uint64_t id);
 /* Would a message of this size displace one of ours that the members have had no time to fetch? */
 bool history_is_crowded(const struct history *h, const struct turn *turn, size_t size);
-/* The event of a kept message. False if it is malformed. */
+/* Decodes the event of a kept message. Returns false if it is malformed. */
 bool history_describe(const struct history *h, const struct turn *turn, const struct history_entry *e, struct hearsay_past_event *event);
 /* The index in s->entries of the first kept message from this number on; first + count if there is none. */
 uint32_t history_index(const struct history_sender *s, uint64_t number);
 uint32_t history_age_ms(const struct turn *turn, int64_t at);
 /* Is a message that was sent at this host time too old to be kept? */
 bool history_has_expired(const struct history *h, const struct turn *turn, int64_t sent_at);
-/* The age beyond which no message of this sender can concern us; UINT32_MAX = all do. */
+/* Returns the age beyond which no message of this sender concerns us; UINT32_MAX if all do. */
 uint32_t history_horizon_ms(const struct history *h, const struct turn *turn, const struct history_sender *s);
 /* Events are kept for a minute, and beyond that only while a member is away. Call history_review whenever this returns true. */
 bool history_wants_review(const struct history *h, const struct turn *turn);
-/* away_ms: for how long the member that has been away longest is away; UINT32_MAX = unknown. */
+/* Decides which events are still needed. away_ms: the longest time for which a member has been away; UINT32_MAX = unknown. */
 void history_review(struct history *h, const struct turn *turn, uint32_t away_ms);
 /* Events that were sent before this host time are not needed any more. */
 int64_t history_needed_from(const struct history *h);

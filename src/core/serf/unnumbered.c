@@ -8,7 +8,7 @@
 #include "core/spread/rumors.h"
 
 #define WANTED_PACKETS 8 /* in answer to one input; later offers bring the rest */
-#define OFFERS_LEAST 12  /* offers are cheap; a member whose three tellers crashed depends on them */
+#define OFFERS_LEAST 12  /* offers are cheap, and a member whose three predecessors have crashed depends on them */
 
 static bool only_offers(const struct turn *turn)
 {
@@ -109,7 +109,7 @@ static void repeat_to_links(const struct event_flow *f, const struct ring_load *
     }
 }
 
-static bool has_left_by(const struct ring_message *message, uint64_t at)
+static bool was_sent_by(const struct ring_message *message, uint64_t at)
 {
     return message != NULL && message->sent_at > 0 && message->sent_at <= at;
 }
@@ -119,8 +119,8 @@ void unnumbered_repeat(struct event_flow *f, const struct membership *b, struct 
 {
     bool makes_offers = flowing_makes_offers(turn->options);
     for (uint32_t i = 0; i < count; i++) {
-        struct ring_message *from = has_left_by(f->repeated, settled_at) ? f->repeated : f->queue.first;
-        if (!has_left_by(from, settled_at)) {
+        struct ring_message *from = was_sent_by(f->repeated, settled_at) ? f->repeated : f->queue.first;
+        if (!was_sent_by(from, settled_at)) {
             return;
         }
 
