@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See cluster_check.h.
+ * Compares another node's list of members with ours before the two merge, so that a reused address cannot join two clusters.
  */
 #include "core/streams/cluster_check.h"
 
@@ -23,26 +23,36 @@ bool cluster_check_is_welcome(struct streams *s, struct turn *turn, const struct
     struct push_pull theirs;
     const char *refusal =
         push_pull_is_own(s->membership, request) ? CLUSTER_CHECK_OWN : belonging_judge_request(turn, &c->address, request);
+
     if (refusal != NULL) {
         answers_send_error(turn, c->timer.number, refusal);
         return false;
     }
-    if (!features_check_cluster(turn->options) || request.data[0] != MESSAGE_PUSH_PULL || !push_pull_read(request, &theirs) ||
-        theirs.header.is_join || theirs.header.nodes == 0) { /* who only looks sends no list */
+
+    if (!features_check_cluster(turn->options) || request.data[0] != MESSAGE_PUSH_PULL || !push_pull_read(request, &theirs)) {
         return true;
     }
-    bool is_joining = s->joins != NULL && recipient_is_alone(s->membership); /* and listens to nobody else */
+    bool is_look = theirs.header.nodes == 0;
+    if (theirs.header.is_join || is_look) {
+        return true;
+    }
+
+    bool is_joining = s->joins != NULL && recipient_is_alone(s->membership); /* such a node accepts no list but its seed's */
     struct hearsay_bytes name = pool_name(members_at(m, m->self)->identity);
-    bool is_expected = m->is_leaving || push_pull_names(&theirs, name); /* a list may have dropped a member that leaves */
+    bool is_expected = m->is_leaving || push_pull_names(&theirs, name); /* their list may have dropped us if we are leaving */
     if (!is_joining && is_expected && push_pull_is_kin(s->membership, &theirs, name)) {
         return true;
     }
-    turn->counters->drop_foreign += !is_joining || !is_expected; /* the new cluster may be quicker than the answer to the join */
+
+    bool is_early = is_joining && is_expected; /* our new cluster may reach us before the answer to our join does */
+    if (!is_early) {
+        turn->counters->drop_foreign++;
+    }
     answers_send_error(turn, c->timer.number, CLUSTER_CHECK_OTHER);
     return false;
 }
 
-/* One of ours lives there by now, perhaps this node itself: addresses are given out again. */
+/* Does another living member of ours, perhaps this node, have the address of the member in `slot`? Networks reuse addresses. */
 static bool is_inherited(const struct members *m, uint32_t slot)
 {
     for (uint32_t i = 0; i < m->listed; i++) {
@@ -58,7 +68,8 @@ static bool is_inherited(const struct members *m, uint32_t slot)
 const struct identity *cluster_check_former(const struct members *m, const struct hearsay_address *address)
 {
     const struct identity *former = NULL;
-    for (uint32_t slot = 0; slot < m->used; slot++) { /* also those that are not listed any more: seeds are asked again for days */
+    /* Members that are no longer listed count too, because a node retries its seeds for days. */
+    for (uint32_t slot = 0; slot < m->used; slot++) {
         const struct member *member = members_at(m, slot);
         if (member->identity != NULL && !member->is_remembered && address_same_place(&member->identity->address, address)) {
             if (members_is_living(m, slot)) {
@@ -70,7 +81,9 @@ const struct identity *cluster_check_former(const struct members *m, const struc
     return former;
 }
 
-/* Who starts with a snapshot remembers others, but they may all have changed places since. */
+/*
+ * Do we know any member of their list by name? A node that starts from a snapshot remembers members whose addresses may all have changed.
+ */
 static bool has_known_name(const struct members *m, const struct push_pull *theirs)
 {
     struct reader r = theirs->entries;
@@ -87,7 +100,8 @@ static bool has_known_name(const struct members *m, const struct push_pull *thei
 bool cluster_check_is_heir(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes former)
 {
     const struct members *m = &s->membership->members;
-    if (recipient_is_alone(s->membership)) { /* a stranger who is alone, too, may find its own cluster a moment later */
+    /* If we remember members, we reject an unknown lone node, because it may find its own cluster a moment later. */
+    if (recipient_is_alone(s->membership)) {
         bool remembers_nobody = m->used <= 1;
         return (theirs->header.nodes <= 1 && remembers_nobody) || push_pull_names(theirs, former) || has_known_name(m, theirs);
     }
@@ -112,6 +126,7 @@ void cluster_check_look_or_join(struct streams *s, struct turn *turn, struct con
     if (c->trusted_until == 0) {
         c->patience_us = turn->host_now - c->began_at;
     }
+
     c->began_at = turn->host_now;
     c->is_looking = (c->target != NULL || belonging_is_on_trial(&turn->lifecycle->belonging)) && turn->host_now >= c->trusted_until;
     answers_open_exchange(s, turn, c, c->is_looking ? ANSWERS_LOOK : ANSWERS_JOIN);
@@ -123,13 +138,17 @@ void cluster_check_note_foreign(struct streams *s, struct turn *turn, const stru
     struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_PUSH_PULL};
     uint32_t slot = members_find(m, pool_name(member));
     turn->counters->drop_foreign++;
-    if (slot == MEMBERS_NONE || !address_same_place(members_address(m, slot), &member->address)) { /* it may have moved since we dialled */
+
+    /* The member may have moved since we dialled. */
+    if (slot == MEMBERS_NONE || !address_same_place(members_address(m, slot), &member->address)) {
         return;
     }
+
     if (!is_inherited(m, slot)) {
         presence_notify(s->membership, turn, slot, HEARSAY_FOREIGN_CLUSTER, &cause, &member->address);
     }
-    struct claim_source source = {.reason = HEARSAY_BECAUSE_PUSH_PULL, .is_proven = true}; /* who answers there is somebody else */
+
+    struct claim_source source = {.reason = HEARSAY_BECAUSE_PUSH_PULL, .is_proven = true}; /* another node answers at its address */
     struct message_accusation claim = {
         .incarnation = members_at(m, slot)->incarnation, .node = pool_name(member), .from = pool_name(members_at(m, m->self)->identity)};
     claims_dead(s->membership, turn, &claim, &source);

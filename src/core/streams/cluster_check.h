@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * Is the other side of an exchange of our cluster? The address of a member that died may belong to another cluster a second later, and an
- * exchange of lists would join the two. A join is somebody's wish, so the other side does not ask this about it. Who wishes it asks only
- * where a member of its own was before.
+ * Checks that the other side of a state sync belongs to our cluster. The address of a dead member may pass to another cluster a second
+ * later, and a sync would then merge the two clusters.
+ *
+ * A node that answers a join skips the comparison of lists, because somebody asked for that join. The joining node compares them only if
+ * one of its own members had the address before. It does so with a look: it fetches the other list without sending its own.
  */
 #ifndef HEARSAY_STREAMS_CLUSTER_CHECK_H
 #define HEARSAY_STREAMS_CLUSTER_CHECK_H
@@ -10,27 +12,37 @@
 #include "core/membership/push_pull.h"
 #include "core/streams/streams.h"
 
-/* Their list must name us, or the member that we asked, and have one more member in common with ours unless one side has just started. */
+/*
+ * Is this the list of our cluster? It must hold `name` (this node, or the member that we asked), and share one more member with our list,
+ * unless one side has just started.
+ */
 bool cluster_check_is_family(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes name);
-/* May this request be answered, and believed? If not, the other side is told so. */
+/* May we answer and merge this request? If not, the function sends the refusal. */
 bool cluster_check_is_welcome(struct streams *s, struct turn *turn, const struct conversation *c, struct hearsay_bytes request);
-/* Who of ours was at this address, if nobody is there any more; or NULL. */
+/* Returns the member of ours that had this address, or NULL if none had it or a living member has it now. */
 const struct identity *cluster_check_former(const struct members *m, const struct hearsay_address *address);
-/* Is this list, from the address of a member that is not there any more, one of our cluster? Who is alone knows nobody else to recognise it
- * by. */
+/*
+ * Does this list, which comes from the address of the member `former`, belong to our cluster? A node that is alone has no other members to
+ * compare, so it goes by the names that it remembers.
+ */
 bool cluster_check_is_heir(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes former);
-/* Is this the list of a lone node under another name, while we have a cluster? It may be about to join a cluster of its own. */
+/* Is this the list of a lone node under another name, while we have a cluster? That node may be about to join a different cluster. */
 bool cluster_check_is_lone_stranger(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes former);
-/* A look has found our cluster, so a join follows on a new stream. The address may change hands while the answer is delayed, or while that
- * stream waits to connect. So the look counts for two round trips from its request. A slow link looks twice, and gets twice that time. */
+/*
+ * Starts the join on a new stream after a look has found our cluster. The address may pass to another node while the answer is delayed, or
+ * while that stream connects. So the look is valid for two round trips from its request. On a slow link the node looks twice, and allows
+ * twice the measured time.
+ */
 void cluster_check_trust(struct streams *s, struct turn *turn, struct conversation *c);
-/* Opens the exchange of a stream that has connected: a join while the last look counts, and otherwise a look. */
+/* Opens the exchange on a stream that has connected: a join while the last look is valid, and otherwise a look. */
 void cluster_check_look_or_join(struct streams *s, struct turn *turn, struct conversation *c);
-/* Another cluster answers at this member's address, so the member is gone, although pings are answered: it is declared dead, counted and
- * reported. A member of ours that inherited the address is no other cluster: then only the death is reported. */
+/*
+ * Declares a member dead because another cluster answers at its address, even if pings get acks. It counts and reports the foreign cluster.
+ * If one of our own members has taken over the address, it reports only the death.
+ */
 void cluster_check_note_foreign(struct streams *s, struct turn *turn, const struct identity *member);
 
-/* The refusal of a node's own request to join. */
+/* The texts with which a node refuses another cluster, and its own request to join. */
 #define CLUSTER_CHECK_OTHER BELONGING_OTHER
 #define CLUSTER_CHECK_OWN "this address leads back to this node itself"
 

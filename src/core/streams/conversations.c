@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * See conversations.h. One without a stream yet is waiting for its timer: that is how busy peers are tried again and how the second healing
- * exchange follows the first.
+ * Opens, counts, times and closes the streams of conversations. A conversation without a stream waits for its timer. In this way a node
+ * retries a busy peer, and starts the second exchange of a heal.
  */
 #include "core/streams/conversations.h"
 
 #include "core/base/search.h"
 #include "core/turn/outbox.h"
 
-#define CROWDED_US 100000u /* too many streams are open: a join waits and tries again */
+#define CROWDED_US 100000u /* a join waits this long before it tries again when too many streams are open */
 
 void conversations_deinit(struct streams *s, struct hearsay_pool *pool, const struct hearsay_allocator *memory)
 {
@@ -55,6 +55,7 @@ struct conversation *conversation_add(struct streams *s, struct turn *turn, cons
         turn->counters->drop_no_memory++;
         return NULL;
     }
+
     assign_stream_id(s, c);
     c->purpose = purpose;
     c->address = *address;
@@ -66,16 +67,19 @@ struct conversation *conversation_add(struct streams *s, struct turn *turn, cons
     return c;
 }
 
-/* The stream is done with: by us (has_stream: tell the host to close it) or by the host. */
+/* Releases the conversation's stream. has_stream: we end it and tell the host to close it; otherwise the host has closed it. */
 static void hang_up(struct streams *s, struct turn *turn, struct conversation *c, bool has_stream)
 {
     if (c->is_open) {
-        *open_count_of(s, c) -= !c->is_held;
+        if (!c->is_held) {
+            *open_count_of(s, c) -= 1;
+        }
         if (has_stream) {
             outbox_close_stream(turn->outbox, c->timer.number);
         }
     }
     c->is_open = false;
+
     id_map_remove(&s->by_id, c->timer.number);
     timers_cancel(turn->timers, &c->timer);
     stream_reader_deinit(&c->reader);
@@ -112,16 +116,18 @@ void conversation_begin(struct streams *s, struct turn *turn, struct conversatio
         }
         return;
     }
-    struct hearsay_address place = address_normal(&c->address);
+
+    struct hearsay_address address = address_normal(&c->address);
     c->stage = STAGE_CONNECTING;
     c->began_at = turn->host_now;
     c->is_open = true;
     *open_count_of(s, c) += 1;
     turn->counters->streams_out++;
+
     if (!c->is_ping) {
         timers_set(turn->timers, &c->timer, turn->now + turn_ms(turn->options->stream_timeout_ms) + turn->far_us);
     }
-    outbox_open_stream(turn->outbox, &place, c->timer.number);
+    outbox_open_stream(turn->outbox, &address, c->timer.number);
 }
 
 uint32_t conversation_ping(struct streams *s, struct turn *turn, const struct purpose *purpose, const struct identity *target,
@@ -131,6 +137,7 @@ uint32_t conversation_ping(struct streams *s, struct turn *turn, const struct pu
     if (c == NULL) {
         return 0;
     }
+
     uint32_t id = c->timer.number;
     c->target = pool_hold(target);
     c->sequence = sequence;
@@ -138,6 +145,7 @@ uint32_t conversation_ping(struct streams *s, struct turn *turn, const struct pu
     if (c->is_ping) {
         timers_set(turn->timers, &c->timer, until);
     }
+
     conversation_begin(s, turn, c);
     return conversation_find(s, id) == NULL ? 0 : id;
 }

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * Weighs the signs that our old address still leads to this node, and says the goodbye for it.
+ * Weighs the signs that our old address still leads to this node, and sends a leave message for the old entry to free the name.
  */
 #include "core/streams/former_self.h"
 
 #include "core/membership/incarnations.h"
 #include "core/streams/streams.h"
 
-#define GOODBYE_US 1000000U
-#define GOODBYES_MAX 3 /* a real twin behind an address that leads back to us would refute each */
+#define RETURN_AFTER_US 1000000U
+#define GOODBYES_MAX 3 /* a real rival behind an address that leads back to us would refute every one */
 
-static void say_goodbye(struct streams *s, struct turn *turn)
+static void leave_old_entry(struct streams *s, struct turn *turn)
 {
     struct former_self *f = &s->former_self;
     struct members *m = &s->membership->members;
@@ -24,7 +24,7 @@ static void say_goodbye(struct streams *s, struct turn *turn)
     claims_leave(s->membership, turn);
 
     f->timer.kind = TIMER_FORMER_SELF;
-    timers_set(turn->timers, &f->timer, turn->now + GOODBYE_US);
+    timers_set(turn->timers, &f->timer, turn->now + RETURN_AFTER_US);
 }
 
 bool former_self_take_goodbye(struct streams *s)
@@ -62,7 +62,7 @@ bool former_self_on_ping(struct streams *s, struct turn *turn, const struct mess
 
     bool has_moved_back = address_same_place(&self->address, &s->serf->presence.rival);
     if (!has_moved_back) {
-        say_goodbye(s, turn);
+        leave_old_entry(s, turn);
     }
     return true;
 }
@@ -96,6 +96,6 @@ void former_self_on_list(struct streams *s, struct turn *turn, const struct hear
     }
 
     if (is_of_prober && is_given) {
-        say_goodbye(s, turn);
+        leave_old_entry(s, turn);
     }
 }

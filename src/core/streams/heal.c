@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See heal.h.
+ * Runs the steps of a heal: a look at the other side's list, a join, and a second exchange. The pause before the second gives the members
+ * that were declared dead time to refute that.
  */
 #include "core/streams/heal.h"
 
@@ -10,8 +11,10 @@
 
 #define HEAL_PAUSE_TICKS 3 /* gossip intervals between the two exchanges: time for accusations to be refuted */
 
-/* The other side may have forgotten us, so the first exchange is a join. By the second, the address may have changed hands. A member
- * refuses an exchange whose list lacks it, so the second is a join too if its denial has not arrived. */
+/*
+ * The other side may have forgotten us, so the first exchange is a join. Before the second, the address may pass to another node, so that
+ * one is an ordinary exchange. But a member refuses an exchange whose list lacks it, so we join again if its refutation has not arrived.
+ */
 static void on_heal_connected(struct streams *s, struct turn *turn, struct conversation *c)
 {
     uint32_t slot = members_find(&s->membership->members, pool_name(c->target));
@@ -51,6 +54,7 @@ static void on_heal_list(struct streams *s, struct turn *turn, struct conversati
     } else {
         note_other_cluster(s, turn, c);
     }
+
     conversation_drop(s, turn, c, true);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * A failed member's address answers to its name. This node first looks whether the list there is of our cluster, and then exchanges lists
- * twice.
+ * Heals a partition when the address of a failed member answers to its name again. This node first checks that the list there belongs to
+ * our cluster, and then exchanges lists twice.
  */
 #ifndef HEARSAY_STREAMS_HEAL_H
 #define HEARSAY_STREAMS_HEAL_H

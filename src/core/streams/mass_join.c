@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * See mass_join.h.
+ * Lets a seed detect a mass join by counting requests, and bounds a newcomer's quiet period, so that no seed can silence it for long.
  */
 #include "core/streams/mass_join.h"
 
 #include "core/spread/conditions.h"
 
-#define JOINS_ENOUGH 32u /* within the next time begin a mass join */
+#define JOINS_ENOUGH 32u /* so many joins within JOINS_WINDOW_US begin a mass join */
 #define JOINS_WINDOW_US 300000u
-#define JOINS_OVER_US 400000u /* without a join end it, and for each member so much more: */
-#define JOINS_MEMBER_US UINT64_C(1200)
-#define LULL_US 5000000u /* after the last word of the seed */
+#define JOINS_OVER_US 400000u          /* this long without a join ends it */
+#define JOINS_MEMBER_US UINT64_C(1200) /* added for each member */
+#define LULL_US 5000000u               /* the quiet period lasts this long after the seed's last answer */
 #define LULL_MOST_US 20000000u
 
 void mass_join_on_request(struct mass_join *m, const struct turn *turn)
@@ -19,14 +19,19 @@ void mass_join_on_request(struct mass_join *m, const struct turn *turn)
         m->began_at = turn->now;
         m->joins = 0;
     }
+
     m->joins++;
     m->joined_at = turn->now;
 }
 
 bool mass_join_is_under_way(const struct mass_join *m, const struct turn *turn)
 {
-    return m->joins >= JOINS_ENOUGH && turn->now - m->joined_at < JOINS_OVER_US + turn->population * JOINS_MEMBER_US &&
-           turn->now - m->began_at < LULL_MOST_US && !conditions_hold(turn, WHEN_OTHER_PROGRAM);
+    if (m->joins < JOINS_ENOUGH) {
+        return false;
+    }
+
+    bool has_recent_join = turn->now - m->joined_at < JOINS_OVER_US + turn->population * JOINS_MEMBER_US;
+    return has_recent_join && turn->now - m->began_at < LULL_MOST_US && !conditions_hold(turn, WHEN_OTHER_PROGRAM);
 }
 
 static void extend_lull(const struct mass_join *m, struct turn *turn)

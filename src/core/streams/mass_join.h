@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * When many join through one seed, its list tells each of them about all others. The seed says so in its answer, and the newcomer keeps a
- * lull: it relays no joins, probes nobody, and exchanges lists with the seed alone. It asks the seed until the joins are over, fetches the
- * list, and leaves the others time to do the same. Members that were there before go on as usual.
+ * Keeps a mass join cheap. When many nodes join through one seed, its list tells each of them about all others. The seed says so in its
+ * answer, and the newcomer starts a quiet period (the lull): it relays no joins, probes nobody, and exchanges lists only with the seed. It
+ * asks the seed until the joins are over, fetches the list, and leaves the others time to do the same. Earlier members go on as usual.
  *
- * Differs: in memberlist all tell all. On shared processors the delayed acks then cause suspicions, and these cause more load.
+ * Differs: in memberlist every node gossips every join. On shared processors the delayed acks then cause suspicions, which cause more load.
  */
 #ifndef HEARSAY_STREAMS_MASS_JOIN_H
 #define HEARSAY_STREAMS_MASS_JOIN_H
@@ -23,7 +23,7 @@ bool mass_join_is_under_way(const struct mass_join *m, const struct turn *turn);
 
 /* The newcomer's side. Only the first join of a node begins a lull. */
 void mass_join_begin_lull(struct mass_join *m, struct turn *turn);
-/* The seed has spoken. Does nothing outside a lull. */
+/* Extends the lull because the seed has answered. Does nothing outside a lull. */
 void mass_join_prolong_lull(const struct mass_join *m, struct turn *turn);
 /* True during our lull and for 20 s after it. */
 bool mass_join_was_lately(const struct turn *turn);

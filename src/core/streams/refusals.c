@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See refusals.h.
+ * Words the reports of refused traffic and limits their rate, so that an operator sees a wrong key without a flood in the log.
  */
 #include "core/streams/refusals.h"
 
@@ -12,20 +12,23 @@ void refusals_note_text(struct refusals *r, struct turn *turn, const struct hear
                         const char *text)
 {
     bool is_about_settings = fault == ENVELOPE_LABEL || fault == ENVELOPE_PLAINTEXT || fault == ENVELOPE_CIPHER;
-    unsigned place = REFUSALS_MAX;
+    unsigned free_index = REFUSALS_MAX;
     for (unsigned i = 0; i < REFUSALS_MAX; i++) {
         bool is_fresh = r->told[i].at != 0 && turn->now - r->told[i].at < REFUSALS_PAUSE_US;
-        if (is_fresh && address_same_host(&r->told[i].from, from) && (r->told[i].is_about_settings || !is_about_settings)) {
+        if (!is_fresh) {
+            free_index = i;
+        } else if (address_same_host(&r->told[i].from, from) && (r->told[i].is_about_settings || !is_about_settings)) {
             return;
         }
-        place = is_fresh ? place : i;
     }
-    if (place == REFUSALS_MAX) {
+    if (free_index == REFUSALS_MAX) {
         return;
     }
-    r->told[place].from = *from;
-    r->told[place].at = turn->now;
-    r->told[place].is_about_settings = is_about_settings;
+
+    r->told[free_index].from = *from;
+    r->told[free_index].at = turn->now;
+    r->told[free_index].is_about_settings = is_about_settings;
+
     struct hearsay_event event = {.type = HEARSAY_REFUSED, .other_address = *from, .text = text, .errors = fault};
     outbox_notify(turn->outbox, &event);
 }

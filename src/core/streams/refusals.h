@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Who is refused, and why, for the log: another key, another label, bytes that nobody understands. Each host is told of at most once a
- * minute, unless a wrong key or label follows other bytes; and at most so many addresses, whatever arrives. Counters count all.
+ * Tells the host whose traffic this node refuses, and why: another key, another label, or bytes that it cannot decode. It reports each
+ * remote host at most once a minute, unless a wrong key or label follows undecodable bytes. It makes at most REFUSALS_MAX reports a minute,
+ * whatever arrives. The counters still count every refusal.
  */
 #ifndef HEARSAY_STREAMS_REFUSALS_H
 #define HEARSAY_STREAMS_REFUSALS_H
@@ -21,7 +22,7 @@ struct refusals {
 
 /* Notifies HEARSAY_REFUSED unless it is too soon, or nothing was wrong. */
 void refusals_note(struct refusals *r, struct turn *turn, const struct hearsay_address *from, enum envelope_fault fault);
-/* The same for what could be read, but not used. The event's field `errors` gets the fault. */
+/* The same with the caller's text, for a message that was decoded but cannot be used. The event's field `errors` gets the fault. */
 void refusals_note_text(struct refusals *r, struct turn *turn, const struct hearsay_address *from, enum envelope_fault fault,
                         const char *text);
 

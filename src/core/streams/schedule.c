@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See schedule.h.
+ * Sets the timer of the next state sync. Each time is random, so that nodes that react to the same news do not all sync at once.
  */
 #include "core/streams/schedule.h"
 

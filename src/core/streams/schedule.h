@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * When this node next exchanges its list of members with another.
+ * Moves the time of this node's next state sync, for the parts that need one earlier or later than usual.
  */
 #ifndef HEARSAY_STREAMS_SCHEDULE_H
 #define HEARSAY_STREAMS_SCHEDULE_H
@@ -9,7 +9,7 @@
 
 /* The next exchange comes after once to twice this time, unless it comes earlier anyway. */
 void schedule_soon(struct streams *s, struct turn *turn, uint64_t after_us);
-/* This node has just learned of a large cluster: its next exchange comes at a random time of the longer interval. */
+/* Draws a new time within the longer interval of a large cluster, after this node has learned of one. */
 void schedule_anew(struct streams *s, struct turn *turn);
 
 #endif

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * See stream_slots.h.
+ * Limits the number of inbound streams and the bytes that they hold, and chooses which stream to end when a limit is reached.
  */
 #include "core/streams/stream_slots.h"
 
 #include "core/streams/answers.h"
 #include "core/streams/conversations.h"
 
-#define ASKS_US 1000000u /* who connected so long ago had time to ask */
+#define ASKS_US 1000000u /* a peer that connected this long ago has had time to send its request */
 
-static bool is_of_stranger(const struct conversation *c)
+static bool is_from_non_member(const struct conversation *c)
 {
     return c->is_inbound && !c->is_held && !c->has_frames && !c->is_member;
 }
@@ -18,7 +18,7 @@ static struct conversation *find_oldest(const struct streams *s)
 {
     struct conversation *oldest = NULL;
     for (struct conversation *c = s->first; c != NULL; c = c->next) {
-        if (is_of_stranger(c) && (oldest == NULL || c->timer.at < oldest->timer.at)) {
+        if (is_from_non_member(c) && (oldest == NULL || c->timer.at < oldest->timer.at)) {
             oldest = c;
         }
     }
@@ -29,7 +29,9 @@ static uint32_t count_from(const struct streams *s, const struct hearsay_address
 {
     uint32_t count = 0;
     for (const struct conversation *c = s->first; c != NULL; c = c->next) {
-        count += is_of_stranger(c) && address_same_host(&c->address, host);
+        if (is_from_non_member(c) && address_same_host(&c->address, host)) {
+            count++;
+        }
     }
     return count;
 }
@@ -38,16 +40,18 @@ static bool make_room(struct streams *s, struct turn *turn, const struct hearsay
 {
     struct conversation *oldest = find_oldest(s);
     while (oldest != NULL && answers_is_member_host(&s->membership->members, &oldest->address)) {
-        oldest->is_member = true; /* looked up once */
+        oldest->is_member = true; /* so that we look the host up only once */
         oldest = find_oldest(s);
     }
     if (oldest == NULL) {
         return false;
     }
+
     bool had_time = oldest->timer.at + ASKS_US <= turn->now + turn_ms(turn->options->stream_timeout_ms);
     if (!had_time && count_from(s, &oldest->address) <= count_from(s, from) + 1) {
         return false;
     }
+
     turn->counters->drop_stream_limit++;
     conversation_drop(s, turn, oldest, true);
     return true;
@@ -78,7 +82,9 @@ struct conversation *stream_slots_over_budget(const struct streams *s)
     size_t all = 0;
     for (struct conversation *c = s->first; c != NULL; c = c->next) {
         all += bytes_held(c);
-        largest = bytes_held(c) > bytes_held(largest) ? c : largest;
+        if (bytes_held(c) > bytes_held(largest)) {
+            largest = c;
+        }
     }
     return all > STREAM_SLOTS_BYTES_MAX ? largest : NULL;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Who may talk to us over a stream when many want to. The last places are kept for members. Among strangers, those who connect and ask for
- * nothing make room for others, and so do those who hold more places than others.
+ * Decides who gets an inbound stream when they are scarce, so that non-members cannot lock members out. The last eighth is reserved for
+ * members. A non-member loses its stream to a new one if it has asked for nothing, or if its host holds more streams than the other's.
  */
 #ifndef HEARSAY_STREAMS_STREAM_SLOTS_H
 #define HEARSAY_STREAMS_STREAM_SLOTS_H
@@ -10,11 +10,11 @@
 
 #define STREAM_SLOTS_BYTES_MAX (64u << 20) /* received on all streams together, and not yet handled */
 
-/* Is there a place for somebody from this address? May end the conversation with somebody else. */
+/* Can we accept a stream from this address? The function may end another conversation to make room. */
 bool stream_slots_have_room(struct streams *s, struct turn *turn, const struct hearsay_address *from);
-/* Has it received bytes that are not yet handled? False for NULL. */
+/* Has the conversation received bytes that are not yet handled? Returns false for NULL. */
 bool stream_slots_holds_bytes(const struct conversation *c);
-/* The conversation that holds most, if all together hold too much; else NULL. */
+/* Returns the conversation that holds the most bytes if all together exceed the budget, and otherwise NULL. */
 struct conversation *stream_slots_over_budget(const struct streams *s);
 
 #endif
