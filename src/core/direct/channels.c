@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The sending side of direct.h.
+ * Sends reliable messages to one member: it queues them in a channel, connects, keeps within the receiver's window, and tells the host how
+ * each one ended. A channel keeps each message until it is confirmed, so that the host learns of every loss. direct.h has the protocol.
  */
 #include "core/direct/direct.h"
 
@@ -13,7 +14,7 @@
 #define CHANNEL_MESSAGES_MAX 16384
 #define CHANNELS_BYTES_MAX (128u << 20)
 #define CHANNEL_FRAME_BYTES (32u << 10)
-#define CHANNEL_SMALL_FRAMES 8 /* between two acks; further small messages wait, and share a frame */
+#define CHANNEL_SMALL_FRAMES 8 /* the most small frames between two acks; further small messages wait, and share a frame */
 #define CHANNEL_RETRY_LEAST_US 2000u
 #define CHANNEL_RETRY_MOST_US 100000u
 #define CHANNEL_CHECK_US 5000000u
@@ -23,10 +24,11 @@
 struct channel {
     struct channel *next, *previous;
     struct timer timer;  /* number: the member's slot */
-    struct buffer queue; /* records; those before `head` are done */
+    struct buffer queue; /* holds records; those before `head` are done */
     size_t head;
-    uint64_t head_at, acked, sent, limit; /* offsets on the link */
-    uint64_t used_at;                     /* when it last made progress, or got a message while it was idle */
+    /* Offsets on the link: of the record at `head`, and how far the member has confirmed, we have sent, and we may send. */
+    uint64_t head_at, acked, sent, limit;
+    uint64_t used_at; /* when the channel last made progress, or got a message while it was idle */
     uint32_t stream, messages, frames, life;
     bool is_ready;
 };
@@ -46,20 +48,25 @@ static size_t oldest_size(const struct channel *c)
     return DIRECT_RECORD_HEAD + bytes_get_u32(c->queue.data + c->head);
 }
 
-/* problem NULL: it has arrived. is_read: the member has read it. */
+/* Reports the oldest message as done, and removes it. problem: NULL if it has arrived. is_read: the member has read it. */
 static void finish_oldest(struct direct *d, struct turn *turn, struct channel *c, const char *problem, bool is_read)
 {
     struct hearsay_event done = {.type = HEARSAY_MESSAGE_DONE, .is_ok = problem == NULL, .contacted = is_read, .text = problem};
     done.ticket = bytes_get_u32(c->queue.data + c->head + 4);
     done.member.name = members_name(d->members, c->timer.number);
     outbox_notify(turn->outbox, &done);
-    turn->counters->direct_messages_unconfirmed += problem != NULL;
+    if (problem != NULL) {
+        turn->counters->direct_messages_unconfirmed++;
+    }
+
     d->queued -= oldest_size(c);
     c->head_at += oldest_size(c);
     c->head += oldest_size(c);
     c->used_at = turn->now;
+
     if (c->head > c->queue.size / 2) {
-        memmove(c->queue.data, c->queue.data + c->head, c->queue.size -= c->head);
+        c->queue.size -= c->head;
+        memmove(c->queue.data, c->queue.data + c->head, c->queue.size);
         c->head = 0;
     }
     if (--c->messages == 0) {
@@ -74,13 +81,14 @@ static uint64_t retry_pause_us(const struct turn *turn, const struct channel *c)
     return pause < CHANNEL_RETRY_MOST_US ? pause : CHANNEL_RETRY_MOST_US;
 }
 
-/* The channel goes on after the delay. */
+/* Closes the channel's stream. The channel tries again after the delay. */
 static void drop_stream(struct direct *d, struct turn *turn, struct channel *c, uint64_t delay_us)
 {
     struct conversation *conversation = conversation_find(d->streams, c->stream);
     if (conversation != NULL) {
         conversation_drop(d->streams, turn, conversation, true);
     }
+
     if (c->stream != 0) {
         id_map_remove(&d->channel_by_stream, c->stream);
         c->stream = 0;
@@ -93,9 +101,11 @@ static void end_channel(struct direct *d, struct turn *turn, struct channel *c, 
     if (c->sent > c->acked) {
         inlets_repeat_ack(d, turn, c->timer.number);
     }
+
     while (c->messages > 0) {
         finish_oldest(d, turn, c, problem, false);
     }
+
     drop_stream(d, turn, c, 0);
     timers_cancel(turn->timers, &c->timer);
     LIST_TAKE(d->channels, c);
@@ -116,6 +126,7 @@ static void on_plain_end(struct streams *s, struct turn *turn, struct conversati
         end_channel(s->direct, turn, c, f->text);
         return;
     }
+
     finish_oldest(s->direct, turn, c, f == NULL ? NULL : "it was sent, but memberlist confirms no messages", true);
     drop_stream(s->direct, turn, c, 1);
 }
@@ -128,12 +139,13 @@ static void on_plain_answer(struct streams *s, struct turn *turn, struct convers
 static const struct purpose plain_purpose = {
     .on_connected = on_plain_connected, .on_answer = on_plain_answer, .on_failure = on_plain_end, .is_exempt = true};
 
-/* If memory is out, the frame is missing, and the member ends the link at the next one. */
+/* Sends one frame. If memory is out, the frame is skipped; the member then sees the gap at the next frame and ends the link. */
 static void send_bytes(struct direct *d, struct turn *turn, struct channel *c, struct direct_message m)
 {
     m.offset = c->sent;
     c->sent += m.bytes.size;
     c->frames++;
+
     if (buffer_reserve(&d->frame, DIRECT_HEAD_MAX + m.bytes.size)) {
         struct writer w = writer_of(d->frame.data, d->frame.capacity);
         direct_message_encode(&w, true, &m);
@@ -148,17 +160,24 @@ static void send_queue(struct direct *d, struct turn *turn, struct channel *c)
         if (size == 0 || (size < CHANNEL_FRAME_BYTES && c->frames >= CHANNEL_SMALL_FRAMES)) {
             return;
         }
-        size = size < CHANNEL_FRAME_BYTES ? size : CHANNEL_FRAME_BYTES;
-        size = size < c->limit - c->sent ? size : (size_t)(c->limit - c->sent);
+
+        if (size > CHANNEL_FRAME_BYTES) {
+            size = CHANNEL_FRAME_BYTES;
+        }
+        if (size > c->limit - c->sent) {
+            size = (size_t)(c->limit - c->sent);
+        }
+
         struct direct_message frame = {.bytes = {c->queue.data + from, size}};
-        if (c->sent == c->acked) { /* an ack must not wait behind other frames */
+        /* The frame carries an ack only if no other frame is in flight, because the ack must not wait behind them. */
+        if (c->sent == c->acked) {
             inlets_piggyback(d, turn, c->timer.number, c->life, &frame);
         }
         send_bytes(d, turn, c, frame);
     }
 }
 
-static void say_hello(void *context, struct turn *turn, uint32_t stream)
+static void send_hello(void *context, struct turn *turn, uint32_t stream)
 {
     struct direct *d = context;
     struct channel *c = channel_of(d, stream);
@@ -167,19 +186,22 @@ static void say_hello(void *context, struct turn *turn, uint32_t stream)
     send_bytes(d, turn, c, (struct direct_message){.from = pool_name(self), .to = to, .limit = stream, .life = self->life});
 }
 
-static void hear_channel_ack(struct direct *d, struct turn *turn, struct channel *c, uint64_t offset, unsigned flags)
+static void on_channel_ack(struct direct *d, struct turn *turn, struct channel *c, uint64_t offset, unsigned flags)
 {
     while (c->messages > 0 && c->head_at + oldest_size(c) <= offset) {
         finish_oldest(d, turn, c, NULL, true);
     }
+
     if ((flags & DIRECT_REFUSED) != 0) {
         end_channel(d, turn, c, ANSWERS_NO_MESSAGES);
         return;
     }
+
     if (offset > c->acked || (offset == c->acked && (flags & DIRECT_IN_LINE) != 0)) {
         c->acked = offset;
         c->used_at = turn->now;
     }
+
     c->frames = 0;
     send_queue(d, turn, c);
     if (c->messages == 0 && ((flags & DIRECT_CLOSE_IF_IDLE) != 0 || turn->now < d->short_until)) {
@@ -187,12 +209,15 @@ static void hear_channel_ack(struct direct *d, struct turn *turn, struct channel
     }
 }
 
-/* After the hello, a sender's `life` names our link to it, and its `limit` is the offset that has arrived there. */
-static void hear_piggybacked_ack(struct direct *d, struct turn *turn, uint32_t stream, const struct direct_message *frame)
+/*
+ * Handles an ack that rides on a data frame. After the hello, the frame's `life` names our link to its sender, and its `limit` is the
+ * offset that has arrived there.
+ */
+static void on_piggybacked_ack(struct direct *d, struct turn *turn, uint32_t stream, const struct direct_message *frame)
 {
     struct channel *c = frame->life == 0 ? NULL : channel_of(d, frame->life);
     if (c != NULL && c->is_ready && frame->limit <= c->sent && c->timer.number == inlets_sender(d, stream)) {
-        hear_channel_ack(d, turn, c, frame->limit, 0);
+        on_channel_ack(d, turn, c, frame->limit, 0);
     }
 }
 
@@ -207,14 +232,16 @@ static bool on_direct_frame(void *context, struct turn *turn, uint32_t stream, c
         turn->counters->drop_stream_bad++;
         return false;
     }
+
     if (c == NULL) {
-        hear_piggybacked_ack(d, turn, stream, &m);
+        on_piggybacked_ack(d, turn, stream, &m);
         return inlets_on_frame(d, turn, stream, &m);
     }
+
     c->is_ready = true;
     c->life = m.life;
     c->limit = m.limit;
-    hear_channel_ack(d, turn, c, m.offset, m.flags);
+    on_channel_ack(d, turn, c, m.offset, m.flags);
     return true;
 }
 
@@ -234,7 +261,7 @@ void channels_init(struct direct *d, struct turn *turn, struct streams *streams)
 {
     *d = (struct direct){.streams = streams, .members = &streams->membership->members, .frame.memory = turn->memory};
     streams->direct = d;
-    links_listen(turn, &(struct link_listener){MESSAGE_DIRECT, d, say_hello, on_direct_frame, NULL, on_direct_closed});
+    links_listen(turn, &(struct link_listener){MESSAGE_DIRECT, d, send_hello, on_direct_frame, NULL, on_direct_closed});
 }
 
 void channels_end_all(struct direct *d, struct turn *turn, const char *problem)
@@ -260,6 +287,7 @@ void channels_deinit(struct direct *d, struct turn *turn)
     for (size_t i = 0; i < DIRECT_TABLES; i++) {
         memory_free(turn->memory, d->tables[i]);
     }
+
     inlets_end_all(d, turn);
     id_map_deinit(&d->channel_by_slot, turn->memory);
     id_map_deinit(&d->channel_by_stream, turn->memory);
@@ -274,7 +302,8 @@ static void check_link(struct direct *d, struct turn *turn, struct channel *c)
         end_channel(d, turn, c, "the message made no progress: the member does not read its messages, or is out of reach");
         return;
     }
-    send_bytes(d, turn, c, (struct direct_message){0}); /* it and its ack keep the link open */
+
+    send_bytes(d, turn, c, (struct direct_message){0}); /* this empty frame and its ack keep the link open */
     timers_set(turn->timers, &c->timer, turn->now + (c->messages == 0 ? CHANNEL_KEEPALIVE_US : CHANNEL_CHECK_US));
 }
 
@@ -286,6 +315,7 @@ static void connect_channel(struct direct *d, struct turn *turn, struct channel 
         end_channel(d, turn, c, is_able ? "no connection within stream_timeout_ms" : "the member takes no messages: it needs hearsay 0.4");
         return;
     }
+
     if (!is_able) {
         abilities_ask(d->streams->abilities, d->streams->membership, turn, c->timer.number);
     } else if (c->stream == 0 && id_map_reserve(&d->channel_by_stream, turn->memory)) {
@@ -294,6 +324,7 @@ static void connect_channel(struct direct *d, struct turn *turn, struct channel 
             id_map_insert(&d->channel_by_stream, c->stream, c);
         }
     }
+
     timers_set(turn->timers, &c->timer, turn->now + (c->stream == 0 ? CHANNEL_RETRY_MOST_US : CHANNEL_CHECK_US));
 }
 
@@ -307,13 +338,14 @@ void channels_on_timer(struct direct *d, struct turn *turn, uint32_t slot)
     }
 }
 
-/* NULL if memory is out. */
+/* Returns NULL if memory is out. */
 static struct channel *add_channel(struct direct *d, struct turn *turn, uint32_t slot)
 {
     struct channel *c = id_map_reserve(&d->channel_by_slot, turn->memory) ? memory_zeros(turn->memory, sizeof *c) : NULL;
     if (c == NULL) {
         return NULL;
     }
+
     *c = (struct channel){.timer = {.kind = TIMER_CHANNEL, .number = slot}, .queue.memory = turn->memory, .used_at = turn->now};
     LIST_PUSH(d->channels, c);
     id_map_insert(&d->channel_by_slot, slot, c);
@@ -327,6 +359,7 @@ hearsay_err channels_send(struct direct *d, struct turn *turn, uint32_t slot, st
     if (c == NULL) {
         c = add_channel(d, turn, slot);
     }
+
     bool is_full = c != NULL && (c->messages >= CHANNEL_MESSAGES_MAX || c->queue.size - c->head >= CHANNEL_BYTES_MAX);
     if (is_full || d->queued >= CHANNELS_BYTES_MAX) {
         return HEARSAY_ERR_BUSY;
@@ -334,11 +367,17 @@ hearsay_err channels_send(struct direct *d, struct turn *turn, uint32_t slot, st
     if (c == NULL || !buffer_append(&c->queue, NULL, DIRECT_RECORD_HEAD + message.size)) {
         return HEARSAY_ERR_NO_MEMORY;
     }
+
     uint8_t *record = c->queue.data + c->queue.size - message.size - DIRECT_RECORD_HEAD;
-    *ticket = d->last_ticket += 1 + (d->last_ticket == UINT32_MAX);
+    d->last_ticket++;
+    if (d->last_ticket == 0) {
+        d->last_ticket = 1;
+    }
+    *ticket = d->last_ticket;
     bytes_put_u64(record, (uint64_t)message.size << 32 | *ticket);
     bytes_copy(record + DIRECT_RECORD_HEAD, message.data, message.size);
     d->queued += DIRECT_RECORD_HEAD + message.size;
+
     if (c->messages++ == 0) {
         c->used_at = turn->now;
     }
@@ -350,7 +389,13 @@ void channels_on_member(struct direct *d, struct turn *turn, uint32_t slot, enum
 {
     struct channel *c = channel_to(d, slot);
     const struct member *member = members_at(d->members, slot);
-    if (c != NULL && (!members_lives(member) || (change == MEMBERS_RESTARTED && lives_differ(c->life, member->identity->life)))) {
-        end_channel(d, turn, c, members_lives(member) ? "the member has restarted" : "the member has failed or left");
+    if (c == NULL) {
+        return;
+    }
+
+    if (!members_lives(member)) {
+        end_channel(d, turn, c, "the member has failed or left");
+    } else if (change == MEMBERS_RESTARTED && lives_differ(c->life, member->identity->life)) {
+        end_channel(d, turn, c, "the member has restarted");
     }
 }
