@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * One repair under all rumours. What a node knows is a set of facts: each living member with its identity and incarnation, and each
- * recent sender of events or notices with its highest number (serf/history.h).
+ * Repairs what gossip has missed, whatever kind of rumour it was. A node's knowledge is a set of facts: each living member with its
+ * identity and incarnation, and each recent sender of events or notices with its highest number (serf/history.h).
  *
  *     prober                         probed
  *     ping with the sum of facts ->
@@ -24,20 +24,20 @@
 struct anti_entropy {
     struct membership *membership;
     struct streams *streams;
-    uint64_t difference;                      /* between the sums, when they last differed */
-    uint32_t repeats;                         /* of that difference */
-    uint64_t overflowed_since, overflowed_at; /* sketches, while news was flowing */
+    uint64_t difference;                      /* the XOR of the two sums, when they last differed */
+    uint32_t repeats;                         /* how often in a row we have seen that difference */
+    uint64_t overflowed_since, overflowed_at; /* the first and the last overflow of a sketch in the present series */
     struct {
         uint64_t sum;
-        uint64_t as_of, until; /* it holds for this count of changes, and until this host time */
+        uint64_t as_of, until; /* the sum is valid for this count of changes, and until this host time */
         uint64_t changed_at;
     } gone;
 };
 
 void anti_entropy_add_sums(struct anti_entropy *a, const struct turn *turn, struct message_ping *ping);
-/* A sum of 0 is absent. */
+/* Compares a prober's sums with ours, and sends a sketch if they differ. A sum of 0 means that the ping had none. */
 void anti_entropy_on_sum(struct anti_entropy *a, struct turn *turn, uint32_t slot, uint64_t sum, uint64_t gone_sum);
-/* slot: of the member that sent it. */
+/* Handles a repair message from the member in `slot`. */
 void anti_entropy_on_message(struct anti_entropy *a, struct turn *turn, uint32_t slot, const struct repair_message *message);
 
 #endif
