@@ -283,6 +283,49 @@ STORY(beside_a_member_without_feeds_a_burst_still_reaches_the_others_at_once)
     expect_entries_within(c, ms(100), everyone, 1000);
 }
 
+/* ---- repair of many writes ---- */
+
+static void ask_for_repair_as_soon_as_possible(struct story *c, nodes who, const char *peer)
+{
+    struct host *host = host_of(c, who);
+    uint32_t ticket;
+    for (span until = time_of(c) + seconds(10); hearsay_repair(host->node, host_now(host), peer, &ticket) != HEARSAY_OK;) {
+        expect(c, time_of(c) < until, "a repair with %s can begin within 10 s", peer);
+        advance(c, ms(0.1));
+    }
+    host_drain(host);
+}
+
+static void break_repairs(struct story *c, nodes asker, nodes victim)
+{
+    for (unsigned times = 1; times <= 8; times++) {
+        crash(c, victim);
+        write_keys(c, asker, 0, 3000);
+        advance(c, seconds(20));
+
+        restart(c, victim);
+        join(c, victim, asker);
+        ask_for_repair_as_soon_as_possible(c, asker, host_of(c, victim)->name);
+        advance(c, ms(6 + 2 * times));
+        crash(c, victim);
+        restart(c, victim);
+        join(c, victim, asker);
+
+        advance(c, seconds(60));
+        expect(c, times_told(c, asker, HEARSAY_REPAIR_DONE, nobody) == times, "repair %u has ended", times);
+    }
+}
+
+/* Its last questions may be few, and still too large for a datagram. Only the leader of a repair asks, so each node has its turn. */
+STORY(a_repair_ends_whenever_its_stream_breaks)
+{
+    start_store(c, 2, with_disk);
+    write_keys(c, n2, 0, 3000);
+    advance(c, seconds(10));
+    break_repairs(c, n1, n2);
+    break_repairs(c, n2, n1);
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);

@@ -299,6 +299,9 @@ static void advance(struct session *s, struct turn *turn)
         dial(s, turn);
     }
     send_waiting(s, turn);
+    if (s->waiting != NULL && !fits_packet(turn, s->waiting)) {
+        dial(s, turn); /* the question was made for a stream that has broken since */
+    }
     if (s->waiting == NULL && s->out == NULL) {
         finish(s, turn, NULL);
     } else if (s->out == NULL && s->is_over_packets_only && !s->is_connected && !must_wait(s, turn)) {
@@ -690,9 +693,6 @@ bool reconcile_on_closed(struct reconcile *repair, struct turn *turn, uint32_t s
     }
     s->out_count = 0;
     s->paused_until = turn->now + PAUSE_US;
-    if (s->is_filling || s->waiting_count > STREAM_ASKS) {
-        dial(s, turn);
-    }
     advance(s, turn);
     return true;
 }
