@@ -11,6 +11,7 @@ import re
 import subprocess
 import sys
 import threading
+import time
 import unittest
 from typing import Any
 
@@ -34,6 +35,43 @@ class Cluster(unittest.TestCase):
         self.b = self.start("b", 2, store=True, store_secret=SECRET.encode())
         self.b.join(f"{NET}.1")
         until(lambda: len(self.a.members()) == 2)
+
+    def test_a_node_knows_its_name_and_address(self) -> None:
+        self.assertEqual((self.a.name, self.a.address), ("a", f"{NET}.1:7946"))
+        self.assertEqual(self.start("c", 3).join(self.a.address), 1)
+
+    def test_moments_rise_with_and_without_a_set(self) -> None:
+        class Empty(hearsay.Table):
+            def list(self, *_: Any) -> Any:
+                return []
+
+            def read(self, *_: Any) -> Any:
+                return []
+
+            def merge(self, *_: Any) -> Any:
+                return []
+
+        moments = [self.a.moment() for _ in range(1000)]
+        with hearsay.ReplicatedSet(self.a, "rows", Empty()) as rows:
+            moments += [rows.moment(), self.a.moment(), rows.moment()]
+        moments.append(self.a.moment())
+        self.assertEqual(moments, sorted(set(moments)))
+        self.assertAlmostEqual((moments[0] >> 16) / 1000, time.time(), delta=PATIENCE)
+        self.a.close()
+        self.assertRaises(hearsay.Closed, self.a.moment)
+
+    def test_owners_among_names_agree_with_those_of_a_node(self) -> None:
+        self.a.set_tags({"site": "x"})
+        self.b.set_tags({"site": "x"})
+        self.start("c", 3, tags={"site": "y"}).join(self.a.address)
+        self.start("d", 4).join(self.a.address)
+        until(lambda: [member.tags.get("site", "") for member in sorted(self.a.members(), key=lambda m: m.name)] == ["x", "x", "y", ""])
+        for key in map(str, range(200)):
+            self.assertEqual(hearsay.owners(key, 9, among=["d", "b", "a", "c", "a"]), self.a.owners(key, 9))
+            spread = hearsay.owners(key, 3, among=set("abcd"), sites={"a": "x", "b": "x", "c": "y"})
+            self.assertEqual(spread, self.a.owners(key, 3, site_tag="site"))
+        self.assertEqual(hearsay.owners(b"", among=[]), [])
+        self.assertRaises(TypeError, hearsay.owners, "key", among="abc")
 
     def test_messages_of_both_kinds(self) -> None:
         large = os.urandom(16 << 20)
