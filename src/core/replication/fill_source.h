@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Whether an almost empty node can fill its store from its own site.
+ * Decides whether an almost empty node can fill its store from its own site.
  */
 #ifndef HEARSAY_REPLICATION_FILL_SOURCE_H
 #define HEARSAY_REPLICATION_FILL_SOURCE_H

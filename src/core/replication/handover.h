@@ -21,10 +21,10 @@ struct handover {
     uint32_t open_lanes;              /* one bit each; 0 = no handover runs */
     uint32_t silent_rounds;
     uint32_t count;         /* handovers so far */
-    uint64_t next_at;       /* attended time before which none begins without a special reason */
-    uint64_t patient_until; /* so long we wait for our purge line to reach a note */
-    bool is_awaited;        /* we are not complete before it ends */
-    uint64_t written;       /* nor before so many writes have left the queue for the disk */
+    uint64_t next_at;       /* no routine handover begins before this attended time */
+    uint64_t patient_until; /* until then, we wait for our purge line to reach a note */
+    bool is_awaited;        /* our store is not complete before this handover ends */
+    uint64_t written;       /* the notes are on the disk once so many writes have left its queue */
     uint32_t disk_failures; /* of the replica, when it began: a later one may have lost notes */
     uint64_t second_at;     /* since this attended time ... */
     uint32_t pages;         /* ... we asked for or answered so many pages */

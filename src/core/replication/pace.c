@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See pace.h.
+ * Keeps repair from crowding out the node's other work. Each byte and each step of work is booked as a debt of time.
  */
 #include "core/replication/pace.h"
 
@@ -21,12 +21,14 @@ bool pace_may_go_on(const struct pace *pace, const struct turn *turn)
     return pace->free_at <= turn->now + 20000;
 }
 
-/* Who answers does not know when the last question has come, and holds its tree from one to the next only. */
+/* Stops the sealing of epochs, so that the tree stays the same during a comparison. The answering node cannot know which question is the
+ * last, so each holds the tree only briefly. After PACE_HOLD_US the tree moves on for as long again. */
 void pace_hold_tree(struct pace *pace, struct replica *replica, struct turn *turn, uint64_t span_us)
 {
     if (turn->now - pace->hold_began > 2 * PACE_HOLD_US || pace->hold_began == 0) {
         pace->hold_began = turn->now;
     }
+
     if (turn->now - pace->hold_began < PACE_HOLD_US) {
         uint64_t left = PACE_HOLD_US - (turn->now - pace->hold_began);
         replica_hold(replica, turn, (uint32_t)((left < span_us ? left : span_us) / 1000));

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See write_queue.h. The ring doubles when it is full.
+ * Keeps the queued writes in a ring that doubles when it is full, so that a node at rest needs little memory.
  */
 #include "core/replication/write_queue.h"
 

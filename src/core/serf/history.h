@@ -23,8 +23,9 @@
 
 enum history_kind { HISTORY_EVENTS, HISTORY_NOTICES, HISTORY_LARGE, HISTORY_KINDS };
 
-#define HISTORY_LARGE_HEAD 9 /* a large event begins with a unique number (8 bytes) and the size of its name (1); name and payload follow  \
-                              */
+#define HISTORY_LARGE_HEAD                                                                                                                 \
+    9 /* a large event begins with a unique number (8 bytes) and the size of its name (1); name and payload follow                         \
+       */
 
 struct history_entry {
     struct history_entry *newer; /* the next to arrive, from any sender */
