@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See dated_ahead.h.
+ * Scans the store for values that are dated far ahead, and counts them by writer. The operator needs to know, because such a value wins
+ * against new writes of other nodes.
  */
 #include "core/store/dated_ahead.h"
 
@@ -12,7 +13,9 @@ static void count_for_writer(struct dated_ahead *d, const struct entry *entry)
         if (row->count == 0 || row->origin == entry->origin) {
             row->origin = entry->origin;
             row->count++;
-            row->newest_hlc = entry->hlc > row->newest_hlc ? entry->hlc : row->newest_hlc;
+            if (entry->hlc > row->newest_hlc) {
+                row->newest_hlc = entry->hlc;
+            }
             return;
         }
     }
@@ -28,6 +31,7 @@ void dated_ahead_scan(struct dated_ahead *d, const struct store *store)
     if (d->scanned == store->merkle.horizon) {
         return;
     }
+
     d->scanned = store->merkle.horizon;
     for (unsigned i = 0; i < DATED_AHEAD_AT_ONCE; i++) {
         if (!index_next(&store->index, &d->at, &d->rank, &item)) {

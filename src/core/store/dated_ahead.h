@@ -22,8 +22,12 @@ struct dated_ahead {
 /* The store has taken this version. */
 static inline void dated_ahead_note(struct dated_ahead *d, uint64_t hlc)
 {
-    d->newest_hlc = hlc > d->newest_hlc ? hlc : d->newest_hlc;
-    d->newest_met = hlc > d->newest_met ? hlc : d->newest_met;
+    if (hlc > d->newest_hlc) {
+        d->newest_hlc = hlc;
+    }
+    if (hlc > d->newest_met) {
+        d->newest_met = hlc;
+    }
 }
 
 /* Scans one slice per sealed epoch, however often it is called. */
