@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See diagnosis.h. doc/wire-policy.md describes the pages of documents, and doc/problems.md the list of problems.
+ * Answers the queries by which `status`, `why` and `spread` ask a member, and writes its problems and facts as JSON. doc/wire-policy.md
+ * describes the pages of documents, and doc/problems.md the list of problems.
  */
 #include "core/diagnosis/diagnosis.h"
 
@@ -38,11 +39,13 @@ static size_t answer_with_page(const struct diagnosis *d, struct hearsay_bytes q
     if (!is_known || r.is_bad || size <= DOCUMENT_HEAD_BYTES) {
         return 0;
     }
+
     struct hearsay_bytes content = d->document(d->context, name, stamp, page);
     size_t page_bytes = size - DOCUMENT_HEAD_BYTES, pages = content.data == NULL ? 0 : content.size / page_bytes + 1;
     if (page > 0 && page >= pages) {
         return 0; /* the question is for members with longer documents */
     }
+
     size_t from = (size_t)page * page_bytes, left = content.size - from;
     struct writer w = writer_of(out, size);
     msgpack_put_array(&w, 3);
@@ -119,7 +122,7 @@ static bool put_sightings(const struct sightings *s, uint64_t now, size_t rows, 
     return is_good;
 }
 
-/* This node, and the members that it misses. An exchange of lists soon leaves those out. */
+/* Lists this node and the members that it takes for failed. An exchange of lists soon leaves those out, so nothing else would show them. */
 static bool put_whereabouts(const struct hearsay_node *node, uint64_t now, size_t rows, struct buffer *out)
 {
     struct hearsay_member m;
@@ -162,6 +165,7 @@ bool diagnosis_write_problems(const struct diagnosis *d, uint64_t unix_ms, size_
             (const char *[]){p == first ? "" : ",", p->kind->id, p->kind->severity == HEARSAY_CRITICAL ? "critical" : "warning",
                              p->kind->blocks_readiness ? "true" : "false", p->about, ms, p->text, p->kind->remedy});
     }
+
     print_number(&(struct printer){ms, sizeof ms}, unix_ms, 10);
     is_good &= put_json(out, "],\"facts\":", &d->name) && diagnosis_write_facts(d->node, d->now, rows, out);
     return put_json(out, ",\"time_ms\":?,\"ready\":?}\n", (const char *[]){ms, is_ready ? "true" : "false"}) && is_good;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Addresses from and to text, without the system's socket library. It reads IPv6 as in RFC 4291, section 2.2, and writes it as in RFC 5952.
+ * Converts addresses from and to text, without the system's socket library. It reads IPv6 as in RFC 4291, section 2.2, and writes it as in
+ * RFC 5952.
  */
 #include "core/base/print.h"
 
@@ -26,11 +27,13 @@ static void print_v6(struct printer *p, const uint8_t *bytes)
             gap_size = zeros;
         }
     }
+
     if (gap == 0 && gap_size == 6) { /* as inet_ntop does */
         print_text(p, "::");
         print_v4(p, bytes + 12);
         return;
     }
+
     for (size_t i = 0; i < GROUPS; i++) {
         if (i == gap) {
             print_text(p, "::");
@@ -48,6 +51,7 @@ void hearsay_address_text(const struct hearsay_address *address, char *text, siz
         print_text(&p, "none");
         return;
     }
+
     struct hearsay_address normal = address_normal(address);
     if (normal.size == 4) {
         print_v4(&p, normal.bytes);
@@ -138,17 +142,20 @@ bool hearsay_address_parse(const char *text, uint16_t default_port, struct hears
     if (text == NULL) {
         return false;
     }
+
     bool has_brackets = *text == '[';
     text = scan_host(text + has_brackets, &parsed);
     if (text == NULL || (has_brackets && *text++ != ']')) {
         return false;
     }
+
     if (*text == ':' && (has_brackets || parsed.size == 4)) {
         text = scan_number(text + 1, 10, 5, &port);
     }
     if (text == NULL || *text != '\0' || port > UINT16_MAX) {
         return false;
     }
+
     parsed.port = (uint16_t)port;
     *address = parsed;
     return true;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * See problem_list.h. Each kind has its own limit, so a flood of one kind hides no other.
+ * Keeps the present problems of a node, the most severe first. Each kind has its own limit, so a flood of one kind hides no other.
  */
 #include "core/problems/problem_list.h"
 
 #include "core/base/print.h"
 
-#define PROBLEM_OVERFLOW_US (600 * PROBLEM_SECOND) /* nobody ends the entry that stands for many */
+#define PROBLEM_OVERFLOW_US (600 * PROBLEM_SECOND) /* the entry "..." stands for many, so no rule ends it */
 
 struct hearsay_problems *hearsay_problems_create(const struct hearsay_allocator *allocator, hearsay_problems_observer *observer,
                                                  void *context)
@@ -45,7 +45,9 @@ void hearsay_problems_destroy(struct hearsay_problems *list)
 static bool is_problem(const struct problem_entry *entry, const char *id, const char *about)
 {
     struct hearsay_bytes wanted = bytes_of_string(about);
-    wanted.size = wanted.size < HEARSAY_NAME_MAX ? wanted.size : HEARSAY_NAME_MAX;
+    if (wanted.size > HEARSAY_NAME_MAX) {
+        wanted.size = HEARSAY_NAME_MAX;
+    }
     return bytes_equal(bytes_of_string(entry->about), wanted) && bytes_equal(bytes_of_string(entry->problem.kind->id), bytes_of_string(id));
 }
 
@@ -73,9 +75,11 @@ static struct problem_entry *add_problem(struct hearsay_problems *list, const st
     if (entry == NULL) {
         return NULL;
     }
+
     while (*at != NULL && (*at)->problem.kind->severity >= problem->kind->severity) {
         at = &(*at)->next;
     }
+
     struct printer about = print_begin(entry->about, sizeof entry->about);
     print_text(&about, problem->about);
     entry->problem = (struct hearsay_problem){problem->kind, entry->about, entry->text, problem->since_us};
@@ -101,13 +105,19 @@ static void renew_problem(struct hearsay_problems *list, struct hearsay_problem 
     if (entry == NULL && !has_room_for_problem(list, problem.kind)) {
         problem.about = "...";
         problem.text = "There are more problems of this kind than the list shows.";
-        for_us = for_us < PROBLEM_OVERFLOW_US ? for_us : PROBLEM_OVERFLOW_US;
+        if (for_us > PROBLEM_OVERFLOW_US) {
+            for_us = PROBLEM_OVERFLOW_US;
+        }
         entry = problem_list_find(list, problem.kind->id, problem.about);
     }
-    entry = entry != NULL ? entry : add_problem(list, &problem, after_us);
+
+    if (entry == NULL) {
+        entry = add_problem(list, &problem, after_us);
+    }
     if (entry == NULL || entry->problem.kind != problem.kind) { /* the host may describe a problem better than our rule */
         return;
     }
+
     struct printer text = print_begin(entry->text, sizeof entry->text);
     print_text(&text, problem.text);
     entry->ends_at = for_us > UINT64_MAX - list->now ? UINT64_MAX : list->now + for_us;

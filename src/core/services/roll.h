@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Things by name: a dense array for walking, and a table into it. The owner reserves the room.
+ * Finds things by name. A dense array serves walks, and a hash table points into it. The owner reserves the room.
  */
 #ifndef HEARSAY_SERVICES_ROLL_H
 #define HEARSAY_SERVICES_ROLL_H
@@ -27,7 +27,7 @@ static inline struct hearsay_bytes roll_fold(struct hearsay_bytes name, uint8_t 
     return bytes_of(folded, name.size);
 }
 
-/* Room is reserved. */
+/* The owner must have reserved the room. */
 static inline void roll_add(struct roll *roll, void *thing)
 {
     roll->at[roll->count] = thing;
@@ -43,7 +43,7 @@ static inline void *roll_find(const struct roll *roll, struct hearsay_bytes name
     return number == TABLE_NONE ? NULL : roll->at[number];
 }
 
-/* The last one takes its place. */
+/* The last thing moves into the gap. */
 static inline void roll_remove(struct roll *roll, struct hearsay_bytes name)
 {
     uint32_t number = table_find(&roll->names, name), last = roll->count - 1;
