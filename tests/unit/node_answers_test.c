@@ -244,6 +244,22 @@ static void who_is_shown_as_leaving_and_pings_is_told_so(void **state)
     assert_int_equal(count_to(node, &member, &elsewhere), 2); /* the ack, and the intent that we know of */
 }
 
+/* Two nodes that cannot agree would otherwise correct each other as fast as the network allows. */
+static void a_member_that_insists_is_corrected_only_a_few_times(void **state)
+{
+    struct hearsay_node *node = *state;
+    struct hearsay_address member = place(2);
+    struct message ping = ping_for("n2", member);
+    who_is_shown_as_leaving_and_pings_is_told_so(state);
+
+    unsigned corrections = 0, elsewhere;
+    for (unsigned i = 0; i < 100; i++) {
+        receive(node, &member, &ping, 1);
+        corrections += count_to(node, &member, &elsewhere) - 1; /* each ping gets its ack */
+    }
+    assert_in_range(corrections, 1, 10);
+}
+
 static void ask(struct hearsay_node *node, uint32_t id, const char *asker, struct hearsay_address answer_to)
 {
     static const uint8_t names_me[] = {0x91, 0xa5, SERF_FILTER_NAMES, 0x91, 0xa2, 'm', 'e'};
@@ -453,6 +469,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_known_member_may_ask_for_its_own_address, setup, teardown),
         cmocka_unit_test_setup_teardown(who_left_and_pings_is_told_so, setup, teardown),
         cmocka_unit_test_setup_teardown(who_is_shown_as_leaving_and_pings_is_told_so, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_member_that_insists_is_corrected_only_a_few_times, setup, teardown),
         cmocka_unit_test_setup_teardown(a_query_is_acknowledged_to_members_only, setup, teardown),
         cmocka_unit_test_setup_teardown(the_pings_of_doctor_use_up_no_rumours, setup, teardown),
         cmocka_unit_test_setup_teardown(a_datagram_gets_eight_acks_at_most, setup, teardown),
