@@ -5,6 +5,7 @@
 #include "lib/story.h"
 
 #include <hearsay/problems.h>
+#include <stdio.h>
 #include <string.h>
 
 STORY(ten_percent_of_loss_bury_nobody)
@@ -57,6 +58,29 @@ STORY(events_survive_deaf_windows)
     expect(c, heard >= 48, "nearly all hear it by gossip (%u of 50)", heard);
     expect_heard_within(c, seconds(150), everyone, "hello"); /* who was deaf all that time: from a list */
     expect_heard_times(c, everyone, "hello", 1);
+}
+
+/* On the rings alone, every third event would miss some member three times, and wait for repair. */
+STORY(under_heavy_loss_most_events_still_reach_everybody_at_once)
+{
+    start(c, 40);
+    lose(c, 0.2);
+    advance(c, seconds(15));
+
+    unsigned late = 0;
+    for (unsigned i = 0; i < 150; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof name, "deploy %u", i);
+        send_event(c, n(1 + i % 40), name, "");
+        advance(c, ms(20));
+
+        if (times_told(c, everyone, HEARSAY_USER_EVENT, nobody) < 40 * (i + 1)) {
+            late++;
+            advance(c, ms(300));
+            expect_heard_within(c, seconds(20), everyone, name);
+        }
+    }
+    expect(c, late <= 30, "few of 150 events take more than 20 ms, not %u", late);
 }
 
 STORY(doubled_and_overtaken_packets_change_nothing)

@@ -145,6 +145,20 @@ STORY(a_change_costs_each_member_three_copies)
     expect(c, cost <= 3 * MEMBERS + 40, "three packets for each, and the gossip of n7, but they are %llu", (unsigned long long)cost);
 }
 
+/* Before its verdict, each member checks its own link. It asks three others, where a member in doubt asks ten. */
+STORY(a_verdict_costs_each_member_few_packets)
+{
+    start(c, MEMBERS);
+    advance(c, seconds(15));
+    switch_off(c, n(MEMBERS));
+    expect_sees_within(c, seconds(20), n1, n(MEMBERS), SUSPECT);
+
+    uint64_t before = packets_of(c, MEMBERS - 1);
+    expect_sees_within(c, seconds(20), except(n(MEMBERS)), n(MEMBERS), DEAD);
+    uint64_t each = (packets_of(c, MEMBERS - 1) - before) / (MEMBERS - 1);
+    expect(c, each < 50, "each sends fewer than 50 packets, not %llu", (unsigned long long)each);
+}
+
 STORY(a_suspect_hears_of_it_from_its_predecessors)
 {
     start_calm(c, NULL);
@@ -166,6 +180,24 @@ STORY(events_reach_a_member_at_once_after_it_has_restarted)
     expect_converged_within(c, seconds(5));
     advance(c, seconds(2));
     send_event(c, n1, "afterwards", "");
+    expect_heard_within(c, ms(50), everyone, "afterwards");
+}
+
+/* While a crowd joins, claims take the slow path. So each that returns greets the members that pass events to it. */
+STORY(events_reach_members_at_once_after_half_of_them_have_restarted)
+{
+    start(c, MEMBERS);
+    advance(c, seconds(15));
+    crash(c, from_to(31, 60));
+    expect_agree_within(c, seconds(40), from_to(1, 30));
+    advance(c, seconds(5));
+
+    restart(c, from_to(31, 60));
+    join(c, from_to(31, 60), n1);
+    expect_joined_within(c, seconds(5), from_to(31, 60));
+    advance(c, ms(5));
+
+    send_event(c, n2, "afterwards", "");
     expect_heard_within(c, ms(50), everyone, "afterwards");
 }
 
@@ -274,6 +306,23 @@ STORY(sites_of_any_size_get_news_and_are_watched)
     expect_sees_within(c, seconds(14), except(n1), n1, DEAD);
     switch_off(c, from_to(41, 60));
     expect_agree_within(c, seconds(13), from_to(2, 40));
+}
+
+static void have_a_small_third_site(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    static const char *const sites[] = {"a", "b", "c"};
+    (void)c;
+    give_site(options, sites[(number - 1) / 14]);
+}
+
+/* Three random relays would seldom include one of the two members that reach both sides. */
+STORY(two_sites_without_a_link_probe_each_other_through_a_third)
+{
+    start_with(c, 30, have_a_small_third_site);
+    advance(c, seconds(15));
+
+    cut(c, from_to(1, 14), from_to(15, 28));
+    expect_never_sees_for(c, seconds(30), everyone, everyone, SUSPECT);
 }
 
 static void have_two_sites_without_rings(struct story *c, struct hearsay_options *options, unsigned number)

@@ -1033,6 +1033,27 @@ STORY(each_of_sixty_equal_nodes_heard_within_a_minute_that_the_others_are)
     expect(c, oldest <= 60, "a word is %u s old", oldest);
 }
 
+/* A peer whose clock is ahead tells the root of an epoch that this node has not sealed yet. Metrics and problems show it as different. */
+STORY(an_equal_peer_whose_clock_is_a_little_ahead_seldom_seems_to_differ)
+{
+    start_with(c, 20, with_store);
+    for (unsigned i = 1; i <= 20; i++) {
+        host_set_clock_error(host_of(c, n(i)), i * INT64_C(100));
+    }
+    advance(c, seconds(30));
+
+    unsigned stale = 0;
+    for (unsigned look = 0; look < 20 * 20; look++) {
+        struct hearsay_store_peer peer;
+        uint32_t now = (uint32_t)((HOST_UNIX_MS + time_of(c) / 1000) / 1000);
+        for (size_t position = 0; hearsay_next_store_peer(at(c, n(look % 20 + 1)), &position, &peer);) {
+            stale += peer.root_epoch > peer.equal_epoch && peer.root_epoch + 6 <= now;
+        }
+        advance(c, ms(50));
+    }
+    expect(c, stale <= 200, "few of 7,600 looks find an old root that was not compared, not %u", stale);
+}
+
 /* ---- agents that are replaced, restored and restarted ----------------------------------------------------------------------------- */
 
 static void with_quick_purge(struct story *c, struct hearsay_options *o, unsigned number)
@@ -1353,6 +1374,21 @@ STORY(when_all_clocks_jump_writes_resume_within_half_a_minute)
         put(c, n(i), "k", "v");
     }
     expect_equal_within(c, seconds(10), 1, 9);
+}
+
+/* Each tells its clock to a few peers in every round. The beacons on pings alone would need more than ten seconds. */
+STORY(twenty_nodes_whose_clocks_jump_together_trust_them_again_within_seconds)
+{
+    start_with(c, 20, with_store);
+    advance(c, seconds(30));
+    for (unsigned i = 1; i <= 20; i++) {
+        put_clock_ahead(c, n(i), 3600000);
+    }
+
+    advance(c, seconds(8));
+    for (unsigned i = 1; i <= 20; i++) {
+        expect(c, !store_of(c, n(i)).is_clock_astray, "n%u accepts writes again", i);
+    }
 }
 
 /* A simulated disk refuses a write now and then. */
