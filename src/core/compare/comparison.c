@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See comparison.h.
+ * Implements the comparison of <hearsay/compare.h> as a state machine. It stops whenever it needs bytes from the peer or rows from the
+ * program, so that it works with any transport and storage. comparison.h describes the dialogue.
  */
 #include "core/compare/comparison.h"
 
@@ -8,7 +9,7 @@
 #include "core/wire/compare_message.h"
 
 #define LEVELS 17
-#define TURN_NODES 128 /* described in one message; the largest answer then fits into COMPARE_MESSAGE_MAX */
+#define TURN_NODES 128 /* one message describes at most so many nodes; the largest answer then fits into COMPARE_MESSAGE_MAX */
 #define BACKLOG_BYTES (sizeof(uint64_t) * 64 * TURN_NODES) /* for each level: twice what a correct peer can cause */
 #define FOUND_AT_ONCE 1024
 
@@ -22,21 +23,22 @@ struct hearsay_comparison {
     hearsay_err err; /* the first error ends the comparison */
     bool is_first, is_greeted;
     struct buffer backlog[LEVELS]; /* by level: the indexes of nodes that we have to describe */
-    uint8_t their_depth;           /* as backlog_depth */
+    uint8_t their_depth;           /* the peer's backlog_depth */
 
     struct buffer in, out;
-    struct reader unanswered; /* of `in` */
+    struct reader unanswered; /* the rest of `in` */
     uint64_t in_index, out_index;
     unsigned prints_heard, children_heard, described; /* in this turn */
 
-    struct buffer leaves;                 /* of each PRINTS in our last message: level 1, index 8, count 2, and the positions */
-    struct reader open_leaves;            /* those that were not answered yet */
-    size_t unmatched_said, found_allowed; /* each FOUND of the peer answers an unmatched row of our last message */
+    struct buffer leaves;                 /* a record for each PRINTS that we last sent: level (1 byte), index (8), count (2), positions */
+    struct reader open_leaves;            /* the records that the peer has not answered yet */
+    size_t unmatched_sent, found_allowed; /* each FOUND of the peer answers an unmatched row of our last message */
     size_t found_count;
     struct hearsay_difference found[FOUND_AT_ONCE + 2 * WALK_PRINTS_MAX];
 };
 
-static bool demand(struct hearsay_comparison *c, bool holds, hearsay_err otherwise)
+/* Records the error if the condition fails and there is no earlier one. Returns true while the comparison has no error. */
+static bool require(struct hearsay_comparison *c, bool holds, hearsay_err otherwise)
 {
     if (!holds && c->err == HEARSAY_OK) {
         c->err = otherwise;
@@ -46,12 +48,12 @@ static bool demand(struct hearsay_comparison *c, bool holds, hearsay_err otherwi
 
 static void extend(struct hearsay_comparison *c, struct buffer *buffer, const void *data, size_t size)
 {
-    demand(c, buffer_append(buffer, data, size), HEARSAY_ERR_NO_MEMORY);
+    require(c, buffer_append(buffer, data, size), HEARSAY_ERR_NO_MEMORY);
 }
 
 /* ---- the backlog ---- */
 
-/* 0 if the backlog is empty, else 1 + its deepest level / 4. */
+/* Returns 0 if the backlog is empty, and otherwise 1 + its deepest level / 4. */
 static uint8_t backlog_depth(const struct hearsay_comparison *c)
 {
     uint8_t depth = LEVELS;
@@ -64,7 +66,7 @@ static uint8_t backlog_depth(const struct hearsay_comparison *c)
 static void add_to_backlog(struct hearsay_comparison *c, struct walk_node node)
 {
     struct buffer *level = &c->backlog[node.level / 4];
-    if (!range_is_empty(row_tree_range(&c->tree, node)) && demand(c, level->size < BACKLOG_BYTES, HEARSAY_ERR_MALFORMED)) {
+    if (!range_is_empty(row_tree_range(&c->tree, node)) && require(c, level->size < BACKLOG_BYTES, HEARSAY_ERR_MALFORMED)) {
         extend(c, level, &node.index, sizeof node.index);
     }
 }
@@ -76,8 +78,8 @@ static void begin_reply(struct hearsay_comparison *c)
     buffer_clear(&c->out);
     extend(c, &c->out, NULL, COMPARE_MESSAGE_HEAD);
     c->in_index = c->out_index = 0;
-    c->found_allowed = c->unmatched_said;
-    c->unmatched_said = 0;
+    c->found_allowed = c->unmatched_sent;
+    c->unmatched_sent = 0;
     c->prints_heard = c->children_heard = c->described = 0;
 }
 
@@ -86,7 +88,7 @@ static uint64_t compared_root(const struct hearsay_comparison *c)
     return sums_around(c->tree.sums, c->tree.range).hash;
 }
 
-static void say_greeting(struct hearsay_comparison *c, uint32_t salt)
+static void put_greeting(struct hearsay_comparison *c, uint32_t salt)
 {
     uint8_t bytes[COMPARE_MESSAGE_GREETING];
     struct writer w = writer_of(bytes, sizeof bytes);
@@ -94,7 +96,7 @@ static void say_greeting(struct hearsay_comparison *c, uint32_t salt)
     extend(c, &c->out, w.data, w.size);
 }
 
-static void say_item(struct hearsay_comparison *c, const struct compare_item *item)
+static void put_reply_item(struct hearsay_comparison *c, const struct compare_item *item)
 {
     uint8_t bytes[COMPARE_MESSAGE_ITEM_MAX];
     struct writer w = writer_of(bytes, sizeof bytes);
@@ -102,14 +104,14 @@ static void say_item(struct hearsay_comparison *c, const struct compare_item *it
     extend(c, &c->out, w.data, w.size);
 }
 
-static void say_children(struct hearsay_comparison *c, struct walk_node node, const struct walk_view *own)
+static void put_children(struct hearsay_comparison *c, struct walk_node node, const struct walk_view *own)
 {
     struct compare_item item = {.type = COMPARE_CHILDREN, .level = node.level, .index = node.index, .bitmap = own->bitmap};
     memcpy(item.digests, own->digests, sizeof item.digests);
-    say_item(c, &item);
+    put_reply_item(c, &item);
 }
 
-static void say_prints(struct hearsay_comparison *c, struct walk_node node, const struct walk_view *own)
+static void put_prints(struct hearsay_comparison *c, struct walk_node node, const struct walk_view *own)
 {
     uint8_t prints[4 * WALK_PRINTS_MAX], leaf[11 + 8 * WALK_PRINTS_MAX];
     leaf[0] = node.level;
@@ -119,44 +121,48 @@ static void say_prints(struct hearsay_comparison *c, struct walk_node node, cons
         bytes_put_u32(prints + 4 * i, own->prints[i]);
         bytes_put_u64(leaf + 11 + 8 * i, own->rows[i].position);
     }
+
     extend(c, &c->leaves, leaf, 11 + 8 * own->count);
-    say_item(c, &(struct compare_item){COMPARE_PRINTS, node.level, node.index, .numbers = {prints, 4 * own->count}});
+    put_reply_item(c, &(struct compare_item){COMPARE_PRINTS, node.level, node.index, .numbers = {prints, 4 * own->count}});
 }
 
-static void say_unmatched(struct hearsay_comparison *c, struct walk_node node, struct walk_view *own, struct hearsay_bytes theirs)
+static void put_unmatched(struct hearsay_comparison *c, struct walk_node node, struct walk_view *own, struct hearsay_bytes theirs)
 {
     uint8_t lacking[WALK_PRINTS_MAX], positions[8 * WALK_PRINTS_MAX];
     struct compare_item item = {COMPARE_UNMATCHED, node.level, node.index, .numbers.data = positions, .lacking.data = lacking};
     walk_match(own, reader_of(theirs));
+
     for (size_t i = 0; i < theirs.size / 4; i++) {
         if (!walk_has(own, bytes_get_u32(theirs.data + 4 * i))) {
             lacking[item.lacking.size++] = (uint8_t)i;
         }
     }
+
     for (size_t i = 0; i < own->count; i++) {
         if (!own->is_shared[i]) {
             bytes_put_u64(positions + item.numbers.size, own->rows[i].position);
             item.numbers.size += 8;
         }
     }
-    c->unmatched_said += item.lacking.size + item.numbers.size / 8;
-    say_item(c, &item);
+
+    c->unmatched_sent += item.lacking.size + item.numbers.size / 8;
+    put_reply_item(c, &item);
 }
 
 /* ---- answering ---- */
 
 static void note_difference(struct hearsay_comparison *c, uint64_t position, unsigned type)
 {
-    if (demand(c, range_has(c->tree.range, position), HEARSAY_ERR_MALFORMED)) {
+    if (require(c, range_has(c->tree.range, position), HEARSAY_ERR_MALFORMED)) {
         c->found[c->found_count++] = (struct hearsay_difference){position, (enum hearsay_difference_type)type};
     }
 }
 
-static void hear_children(struct hearsay_comparison *c, struct walk_node node, const struct compare_item *item)
+static void on_children(struct hearsay_comparison *c, struct walk_node node, const struct compare_item *item)
 {
     uint16_t differing;
     if (walk_compare_children(&c->walk, node, item->bitmap, item->digests, &differing) &&
-        demand(c, ++c->children_heard <= 2 * TURN_NODES, HEARSAY_ERR_MALFORMED)) {
+        require(c, ++c->children_heard <= 2 * TURN_NODES, HEARSAY_ERR_MALFORMED)) {
         for (unsigned i = 16; i-- > 0;) { /* the backlog is a stack, and programs list faster in rising order */
             if ((differing >> i & 1) != 0) {
                 add_to_backlog(c, walk_child(node, i));
@@ -165,25 +171,26 @@ static void hear_children(struct hearsay_comparison *c, struct walk_node node, c
     }
 }
 
-static void hear_prints(struct hearsay_comparison *c, struct walk_node node, const struct compare_item *item)
+static void on_prints(struct hearsay_comparison *c, struct walk_node node, const struct compare_item *item)
 {
     struct walk_view own;
     enum walk_form form = walk_list(&c->walk, node, &own);
-    if (form == WALK_WAITS || !demand(c, ++c->prints_heard <= TURN_NODES, HEARSAY_ERR_MALFORMED)) {
+    if (form == WALK_WAITS || !require(c, ++c->prints_heard <= TURN_NODES, HEARSAY_ERR_MALFORMED)) {
         return;
     }
+
     if (form == WALK_CHILDREN) {
-        say_children(c, node, &own);
+        put_children(c, node, &own);
     } else {
-        say_unmatched(c, node, &own, item->numbers);
+        put_unmatched(c, node, &own, item->numbers);
     }
 }
 
-/* The positions behind the prints that we sent for this node. Answers come in the order of the prints. */
+/* Returns the positions of the rows whose prints we sent for this node. The peer answers in the order of the prints. */
 static struct hearsay_bytes take_leaf(struct hearsay_comparison *c, struct walk_node node)
 {
     struct reader *r = &c->open_leaves;
-    while (demand(c, reader_left(r) > 0, HEARSAY_ERR_MALFORMED)) {
+    while (require(c, reader_left(r) > 0, HEARSAY_ERR_MALFORMED)) {
         uint8_t level = reader_u8(r);
         uint64_t index = reader_u64(r);
         struct hearsay_bytes positions = reader_take(r, 8 * (size_t)reader_u16(r));
@@ -195,42 +202,52 @@ static struct hearsay_bytes take_leaf(struct hearsay_comparison *c, struct walk_
 }
 
 /* Merges the unmatched positions of both sides, which are in rising order. */
-static void hear_unmatched(struct hearsay_comparison *c, struct walk_node node, const struct compare_item *item)
+static void on_unmatched(struct hearsay_comparison *c, struct walk_node node, const struct compare_item *item)
 {
     struct hearsay_bytes leaf = take_leaf(c, node), ours = item->lacking, theirs = item->numbers;
     for (size_t i = 0; i < ours.size; i++) {
-        demand(c, ours.data[i] < leaf.size / 8, HEARSAY_ERR_MALFORMED);
+        require(c, ours.data[i] < leaf.size / 8, HEARSAY_ERR_MALFORMED);
     }
+
     for (size_t i = 0, j = 0; c->err == HEARSAY_OK && (i < ours.size || j < theirs.size);) {
         uint64_t here = i < ours.size ? bytes_get_u64(leaf.data + 8 * (size_t)ours.data[i]) : UINT64_MAX;
         uint64_t there = j < theirs.size ? bytes_get_u64(theirs.data + j) : UINT64_MAX;
         bool is_here = i < ours.size && here <= there, is_there = j < theirs.size && there <= here;
         struct compare_item found = {.type = COMPARE_FOUND, .position = is_here ? here : there};
+
+        /* The message names the difference as the peer sees it, so "here" and "there" change sides. */
         found.difference = (uint8_t)(is_there * HEARSAY_ONLY_HERE | is_here * HEARSAY_ONLY_THERE);
-        say_item(c, &found);
+        put_reply_item(c, &found);
         note_difference(c, found.position, is_here * HEARSAY_ONLY_HERE | is_there * HEARSAY_ONLY_THERE);
-        i += is_here;
-        j += is_there ? 8 : 0;
+
+        if (is_here) {
+            i++;
+        }
+        if (is_there) {
+            j += 8;
+        }
     }
 }
 
-static void hear_item(struct hearsay_comparison *c, const struct compare_item *item)
+static void on_compare_item(struct hearsay_comparison *c, const struct compare_item *item)
 {
     if (item->type == COMPARE_FOUND) {
-        demand(c, c->found_allowed-- > 0, HEARSAY_ERR_MALFORMED);
+        require(c, c->found_allowed-- > 0, HEARSAY_ERR_MALFORMED);
         note_difference(c, item->position, item->difference);
         return;
     }
+
     struct walk_node node = {item->level, item->index};
-    if (!demand(c, !range_is_empty(row_tree_range(&c->tree, node)), HEARSAY_ERR_MALFORMED)) {
+    if (!require(c, !range_is_empty(row_tree_range(&c->tree, node)), HEARSAY_ERR_MALFORMED)) {
         return;
     }
+
     if (item->type == COMPARE_CHILDREN) {
-        hear_children(c, node, item);
+        on_children(c, node, item);
     } else if (item->type == COMPARE_PRINTS) {
-        hear_prints(c, node, item);
+        on_prints(c, node, item);
     } else {
-        hear_unmatched(c, node, item);
+        on_unmatched(c, node, item);
     }
 }
 
@@ -248,9 +265,10 @@ static void answer_next_item(struct hearsay_comparison *c)
     if (reader_left(&rest) == 0) {
         buffer_clear(&c->leaves);
         c->phase = COMPARISON_DESCRIBES;
-    } else if (demand(c, compare_message_get_item(&rest, &index, &item), HEARSAY_ERR_MALFORMED)) {
-        hear_item(c, &item);
+    } else if (require(c, compare_message_get_item(&rest, &index, &item), HEARSAY_ERR_MALFORMED)) {
+        on_compare_item(c, &item);
     }
+
     if (!waits_for_rows(c)) {
         c->unanswered = rest;
         c->in_index = index;
@@ -264,30 +282,40 @@ static void describe_next_node(struct hearsay_comparison *c)
         c->phase = COMPARISON_SENDS;
         return;
     }
+
     struct buffer *level = &c->backlog[depth - 1];
     struct walk_node node = {.level = (uint8_t)(4 * (depth - 1))};
     struct walk_view own;
     memcpy(&node.index, level->data + level->size - sizeof node.index, sizeof node.index);
+
     enum walk_form form = walk_describe(&c->walk, node, &own);
-    if (form != WALK_WAITS) {
-        (form == WALK_CHILDREN ? say_children : say_prints)(c, node, &own);
-        level->size -= sizeof node.index;
-        c->described++;
+    if (form == WALK_WAITS) {
+        return;
     }
+
+    if (form == WALK_CHILDREN) {
+        put_children(c, node, &own);
+    } else {
+        put_prints(c, node, &own);
+    }
+    level->size -= sizeof node.index;
+    c->described++;
 }
 
 /* ---- turns ---- */
 
-static void hear_greeting(struct hearsay_comparison *c)
+static void on_greeting(struct hearsay_comparison *c)
 {
     struct compare_greeting theirs;
-    c->is_greeted = demand(c, compare_message_get_greeting(&c->unanswered, &theirs), HEARSAY_ERR_MALFORMED);
+    c->is_greeted = require(c, compare_message_get_greeting(&c->unanswered, &theirs), HEARSAY_ERR_MALFORMED);
     c->tree.range = range_common(c->tree.range, (struct hearsay_range){theirs.first, theirs.last});
+
     if (c->is_first) {
-        demand(c, theirs.salt == (uint32_t)~c->walk.salt, HEARSAY_ERR_MALFORMED); /* else both sides are the first */
+        require(c, theirs.salt == (uint32_t)~c->walk.salt, HEARSAY_ERR_MALFORMED); /* fails if both sides believe that they are the first */
         return;
     }
-    say_greeting(c, ~theirs.salt);
+
+    put_greeting(c, ~theirs.salt);
     c->walk.salt = theirs.salt;
     if (theirs.root != compared_root(c)) {
         add_to_backlog(c, row_tree_top(&c->tree));
@@ -305,10 +333,11 @@ static void begin_our_turn(struct hearsay_comparison *c)
     c->unanswered = reader_of(bytes_of(c->in.data + COMPARE_MESSAGE_HEAD, c->in.size - COMPARE_MESSAGE_HEAD));
     c->open_leaves = reader_of(buffer_bytes(&c->leaves));
     c->phase = is_final(c, &c->in) ? COMPARISON_IS_DONE : COMPARISON_ANSWERS;
-    demand(c, c->their_depth <= LEVELS, HEARSAY_ERR_MALFORMED);
+
+    require(c, c->their_depth <= LEVELS, HEARSAY_ERR_MALFORMED);
     begin_reply(c);
     if (!c->is_greeted) {
-        hear_greeting(c);
+        on_greeting(c);
     }
 }
 
@@ -331,12 +360,13 @@ hearsay_err hearsay_comparison_receive(struct hearsay_comparison *c, const void 
     if (data == NULL && size > 0) {
         return HEARSAY_ERR_NULL;
     }
-    if (size == 0 || !demand(c, c->phase == COMPARISON_RECEIVES && size <= COMPARE_MESSAGE_MAX - c->in.size, HEARSAY_ERR_MALFORMED)) {
+    if (size == 0 || !require(c, c->phase == COMPARISON_RECEIVES && size <= COMPARE_MESSAGE_MAX - c->in.size, HEARSAY_ERR_MALFORMED)) {
         return c->err;
     }
+
     extend(c, &c->in, data, size);
     size_t expected = expected_size(c);
-    if (demand(c, c->in.size <= expected && expected <= COMPARE_MESSAGE_MAX, HEARSAY_ERR_MALFORMED) && c->in.size == expected) {
+    if (require(c, c->in.size <= expected && expected <= COMPARE_MESSAGE_MAX, HEARSAY_ERR_MALFORMED) && c->in.size == expected) {
         begin_our_turn(c);
     }
     return c->err;
@@ -374,12 +404,18 @@ hearsay_err hearsay_comparison_next(struct hearsay_comparison *c, struct hearsay
     if (step == NULL) {
         return HEARSAY_ERR_NULL;
     }
+
     while (can_work(c)) {
-        (c->phase == COMPARISON_ANSWERS ? answer_next_item : describe_next_node)(c);
+        if (c->phase == COMPARISON_ANSWERS) {
+            answer_next_item(c);
+        } else {
+            describe_next_node(c);
+        }
     }
     if (c->err != HEARSAY_OK) {
         return c->err;
     }
+
     if (waits_for_rows(c)) {
         *step = (struct hearsay_step){.type = HEARSAY_STEP_LIST, .range = c->tree.scan.page, .count = c->tree.scan.limit};
     } else if (c->found_count > 0) {
@@ -395,7 +431,7 @@ hearsay_err hearsay_comparison_next(struct hearsay_comparison *c, struct hearsay
     return HEARSAY_OK;
 }
 
-/* ---- life ---- */
+/* ---- creating and destroying ---- */
 
 hearsay_err hearsay_comparison_create(const struct hearsay_sums *sums, struct hearsay_range range, bool is_first, uint32_t salt,
                                       struct hearsay_comparison **comparison)
@@ -406,24 +442,28 @@ hearsay_err hearsay_comparison_create(const struct hearsay_sums *sums, struct he
     if (range_is_empty(range)) {
         return HEARSAY_ERR_RANGE;
     }
+
     struct hearsay_comparison *c = memory_zeros(&sums->memory, sizeof *c);
     if (c == NULL) {
         return HEARSAY_ERR_NO_MEMORY;
     }
+
     c->memory = sums->memory;
     c->tree.sums = sums;
     c->tree.range = range_common(range, sums->range);
     c->walk = row_tree_walk(&c->tree, salt);
     c->is_first = is_first;
+
     for (size_t i = 0; i < LEVELS; i++) {
         buffer_init(&c->backlog[i], &c->memory);
     }
     buffer_init(&c->in, &c->memory);
     buffer_init(&c->out, &c->memory);
     buffer_init(&c->leaves, &c->memory);
+
     if (is_first) {
         begin_reply(c);
-        say_greeting(c, salt);
+        put_greeting(c, salt);
         c->phase = COMPARISON_SENDS;
     }
     *comparison = c;
@@ -435,12 +475,14 @@ void hearsay_comparison_destroy(struct hearsay_comparison *c)
     if (c == NULL) {
         return;
     }
+
     for (size_t i = 0; i < LEVELS; i++) {
         buffer_deinit(&c->backlog[i]);
     }
     buffer_deinit(&c->in);
     buffer_deinit(&c->out);
     buffer_deinit(&c->leaves);
+
     struct hearsay_allocator memory = c->memory;
     memory_free(&memory, c);
 }

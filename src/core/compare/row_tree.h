@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * A program's rows as a tree for the walk. The sums answer for nodes above the buckets. For anything else the tree begins a scan and makes
- * the walk wait.
+ * Presents a program's rows as a tree for the walk. The sums describe the nodes above the buckets. For any other node the tree begins a
+ * scan, and the walk waits for it.
  *
  * Sums may include rows outside the compared range, and scans never do. That is safe: if two such sums are equal, the rows inside the range
  * are equal too.
@@ -13,7 +13,7 @@
 
 struct row_tree {
     const struct hearsay_sums *sums;
-    struct hearsay_range range; /* what is compared */
+    struct hearsay_range range; /* the positions that are compared */
     struct row_scan scan;
     struct walk_node scanned;
     bool has_scan;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See sums.h. doc/repair-wire.md describes the saved form.
+ * Keeps the sums of a program's rows up to date, and saves and loads them, so that neither a comparison nor a restart has to list all rows.
+ * doc/repair-wire.md describes the saved form.
  */
 #include "core/compare/sums.h"
 
@@ -21,9 +22,11 @@ hearsay_err hearsay_hash(const uint8_t secret[16], const struct hearsay_bytes *f
     if (secret == NULL || hash == NULL || (fields == NULL && count > 0)) {
         return HEARSAY_ERR_NULL;
     }
+
     struct siphash_key key = siphash_key_of(secret);
     struct siphash state;
     siphash_begin(&state, &key, false);
+
     for (size_t i = 0; i < count; i++) {
         uint8_t size[8];
         if (fields[i].data == NULL && fields[i].size > 0) {
@@ -35,8 +38,11 @@ hearsay_err hearsay_hash(const uint8_t secret[16], const struct hearsay_bytes *f
             siphash_add(&state, fields[i].data, fields[i].size);
         }
     }
+
     *hash = siphash_end(&state);
-    *hash += *hash == 0;
+    if (*hash == 0) {
+        *hash = 1; /* 0 stands for "no row" */
+    }
     return HEARSAY_OK;
 }
 
@@ -51,7 +57,10 @@ static uint64_t scramble(uint64_t x)
 
 struct row_sum sums_of_row(uint64_t position, uint64_t fingerprint)
 {
-    return fingerprint == 0 ? (struct row_sum){0, 0} : (struct row_sum){scramble(scramble(scramble(position) + fingerprint) ^ position), 1};
+    if (fingerprint == 0) {
+        return (struct row_sum){0, 0};
+    }
+    return (struct row_sum){scramble(scramble(scramble(position) + fingerprint) ^ position), 1};
 }
 
 struct hearsay_range sums_bucket_range(const struct hearsay_sums *s, size_t bucket)
@@ -99,6 +108,7 @@ static hearsay_err allocate_sums(struct hearsay_range range, unsigned shift, con
     if (s == NULL) {
         return HEARSAY_ERR_NO_MEMORY;
     }
+
     *s = (struct hearsay_sums){.memory = *memory, .range = range, .shift = shift, .count = count};
     *sums = s;
     return HEARSAY_OK;
@@ -113,6 +123,7 @@ hearsay_err hearsay_sums_create(struct hearsay_range range, uint64_t expected_ro
     if (range_is_empty(range)) {
         return HEARSAY_ERR_RANGE;
     }
+
     uint64_t most = (expected_rows == 0 ? ROWS_EXPECTED : expected_rows) / BUCKET_ROWS_MIN;
     unsigned shift = 0;
     while (shift < SHIFT_MAX && last_bucket(range, shift) >= (most < BUCKETS_MAX ? most : BUCKETS_MAX)) {
@@ -159,16 +170,19 @@ hearsay_err hearsay_sums_save(const struct hearsay_sums *sums, void *data, size_
     if (size == NULL || (data == NULL && capacity > 0)) {
         return HEARSAY_ERR_NULL;
     }
+
     *size = SAVED_HEAD + sums->count * SAVED_CELL + SAVED_CHECK;
     if (capacity < *size) {
         return HEARSAY_OK;
     }
+
     uint8_t *at = data;
     bytes_put_u64(at, SAVED_MAGIC);
     bytes_put_u64(at + 8, sums->range.first);
     bytes_put_u64(at + 16, sums->range.last);
     at[24] = (uint8_t)sums->shift;
     at += SAVED_HEAD;
+
     for (size_t i = 0; i < sums->count; i++, at += SAVED_CELL) {
         bytes_put_u64(at, sums->cells[i].hash);
         bytes_put_u64(at + 8, sums->cells[i].rows);
@@ -182,17 +196,23 @@ hearsay_err hearsay_sums_load(const void *data, size_t size, const struct hearsa
     if (sums == NULL || (data == NULL && size > 0)) {
         return HEARSAY_ERR_NULL;
     }
+
     struct reader r = reader_of(bytes_of(data, size));
     struct hearsay_range range;
     uint64_t magic = reader_u64(&r);
     range.first = reader_u64(&r);
     range.last = reader_u64(&r);
     unsigned shift = reader_u8(&r);
-    if (magic != SAVED_MAGIC || range_is_empty(range) || shift > SHIFT_MAX || shift % 4 != 0 || last_bucket(range, shift) >= BUCKETS_MAX ||
-        reader_left(&r) != (last_bucket(range, shift) + 1) * SAVED_CELL + SAVED_CHECK ||
-        bytes_get_u64(r.end - SAVED_CHECK) != check_of_saved(data, size)) {
+
+    bool is_head_valid = magic == SAVED_MAGIC && !range_is_empty(range) && shift <= SHIFT_MAX && shift % 4 == 0;
+    if (!is_head_valid || last_bucket(range, shift) >= BUCKETS_MAX) {
         return HEARSAY_ERR_MALFORMED;
     }
+    bool is_complete = reader_left(&r) == (last_bucket(range, shift) + 1) * SAVED_CELL + SAVED_CHECK;
+    if (!is_complete || bytes_get_u64(r.end - SAVED_CHECK) != check_of_saved(data, size)) {
+        return HEARSAY_ERR_MALFORMED;
+    }
+
     hearsay_err err = allocate_sums(range, shift, allocator, sums);
     for (size_t i = 0; err == HEARSAY_OK && i < (*sums)->count; i++) {
         (*sums)->cells[i].hash = reader_u64(&r);

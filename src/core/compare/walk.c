@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See walk.h.
+ * Describes and compares single nodes of a hash tree. The store and the replicated sets share these steps, and each supplies its tree.
  */
 #include "core/compare/walk.h"
 
@@ -19,7 +19,10 @@ static uint32_t salted(struct digest d, uint32_t salt)
 static uint32_t print_of(const struct walk *walk, struct walk_node node, const struct walk_row *row)
 {
     uint32_t print = salted(row->digest, walk->salt);
-    return walk->tree->prints_positions ? (uint32_t)(row->position << node.level >> 48) << 16 | print >> 16 : print;
+    if (!walk->tree->prints_positions) {
+        return print;
+    }
+    return (uint32_t)(row->position << node.level >> 48) << 16 | print >> 16;
 }
 
 static bool find_children(const struct walk *walk, struct walk_node node, uint16_t *bitmap, uint32_t digests[16])
@@ -28,6 +31,7 @@ static bool find_children(const struct walk *walk, struct walk_node node, uint16
     if (!walk->tree->digests(walk->context, node, whole)) {
         return false;
     }
+
     *bitmap = 0;
     for (unsigned i = 0; i < 16; i++) {
         bool has_rows = whole[i].lo != 0 || whole[i].hi != 0;
@@ -53,8 +57,11 @@ enum walk_form walk_list(const struct walk *walk, struct walk_node node, struct 
     if (!walk->tree->rows(walk->context, node, own->rows, &own->count)) {
         return WALK_WAITS;
     }
+
     bool is_cut = own->count > WALK_PRINTS_MAX;
-    own->count = is_cut ? WALK_PRINTS_MAX : own->count;
+    if (is_cut) {
+        own->count = WALK_PRINTS_MAX;
+    }
     for (size_t i = 0; i < own->count; i++) {
         own->prints[i] = print_of(walk, node, &own->rows[i]);
     }
@@ -73,6 +80,7 @@ bool walk_compare_children(const struct walk *walk, struct walk_node node, uint1
     if (!find_children(walk, node, differing, ours)) {
         return false;
     }
+
     *differing ^= bitmap;
     for (unsigned i = 0; i < 16; i++) {
         *differing |= (uint16_t)((unsigned)(digests[i] != ours[i]) << i);
@@ -97,9 +105,11 @@ void walk_match(struct walk_view *own, struct reader theirs)
     for (size_t i = 0; i < own->count; i++) {
         own->slots[slot_of_print(own, own->prints[i])] = (uint16_t)(i + 1);
     }
+
     while (reader_left(&theirs) > 0) {
         is_hit[slot_of_print(own, reader_u32(&theirs))] = true;
     }
+
     for (size_t i = 0; i < own->count; i++) {
         own->is_shared[i] = is_hit[slot_of_print(own, own->prints[i])];
     }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * The walk through two hash trees, for the shared store and for the data of programs. One side describes a node: a large one by the digests
- * of its 16 children, a small one by a print of each row. The other side compares that with its own node, and describes the children that
- * differ. Digests and prints are cut to 32 bits and salted anew for each walk, so a difference that one walk misses shows in the next.
+ * Walks two hash trees (Merkle trees) to find where they differ, for the shared store and for the data of programs. One side describes a
+ * node: a large one by the digests of its 16 children, a small one by a print (a short hash) of each row. The other side compares that with
+ * its own node, and describes the children that differ. Digests and prints are cut to 32 bits and salted anew for each walk, so a
+ * difference that one walk misses shows in the next.
  *
  * The walk keeps no state. It knows neither where the rows are nor how descriptions travel.
  */
@@ -14,7 +15,7 @@
 
 #define WALK_PRINTS_MAX 256
 
-/* The positions whose first `level` bits are `index`. */
+/* A node covers the positions whose first `level` bits are `index`. */
 struct walk_node {
     uint8_t level;
     uint64_t index;
@@ -75,7 +76,7 @@ static inline struct walk_node walk_child(struct walk_node node, unsigned child)
 
 /* Describes a node that differs. */
 enum walk_form walk_describe(const struct walk *walk, struct walk_node node, struct walk_view *own);
-/* Compares their children with ours, and sets a bit in *differing for each that differs. False: the tree cannot answer yet. */
+/* Compares their children with ours, and sets a bit in *differing for each that differs. Returns false if the tree cannot answer yet. */
 bool walk_compare_children(const struct walk *walk, struct walk_node node, uint16_t bitmap, const uint32_t digests[16],
                            uint16_t *differing);
 /* Describes a node by prints, or by children if it has too many rows. */
