@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See rebuild.h.
+ * Chooses which buckets the program lists next, and corrects their sums from the listings. Without it, a change that the program never
+ * reported would leave the sums wrong for ever.
  */
 #include "core/sets/rebuild.h"
 
@@ -12,7 +13,9 @@ bool rebuild_init(struct set_rebuild *r, struct turn *turn, struct hearsay_sums 
     r->holders = holders;
     r->is_built = is_built;
     r->waiting[REBUILD_NOT] = r->blocks = (sums->count + BLOCK_BUCKETS - 1) / BLOCK_BUCKETS;
-    r->patrolled = (size_t)rng_below(turn->rng, r->blocks); /* so that a program that restarts often gets everywhere too */
+    /* Start at random, so that the background scan reaches every block even if the program restarts often. */
+    r->patrolled = (size_t)rng_below(turn->rng, r->blocks);
+
     r->needs = memory_zeros(&sums->memory, r->blocks);
     if (r->needs != NULL && !is_built) {
         rebuild_mark(r, sums->range, REBUILD_FIRST);
@@ -45,6 +48,7 @@ void rebuild_mark(struct set_rebuild *r, struct hearsay_range range, enum rebuil
     if (range_is_empty(range)) {
         return;
     }
+
     size_t last = sums_bucket_of(r->sums, range.last) / BLOCK_BUCKETS;
     for (size_t block = sums_bucket_of(r->sums, range.first) / BLOCK_BUCKETS; block <= last; block++) {
         raise_need(r, block, need);
@@ -58,10 +62,14 @@ void rebuild_patrol(struct set_rebuild *r, uint64_t elapsed_ms, uint64_t period_
             change_need(r, block, REBUILD_AGAIN);
         }
     }
+
     r->patrol_credit += r->blocks * (elapsed_ms < period_ms ? elapsed_ms : period_ms);
     for (; r->patrol_credit >= period_ms; r->patrol_credit -= period_ms) {
         raise_need(r, r->patrolled, REBUILD_SOME_TIME);
-        r->patrolled = r->patrolled + 1 == r->blocks ? 0 : r->patrolled + 1;
+        r->patrolled++;
+        if (r->patrolled == r->blocks) {
+            r->patrolled = 0;
+        }
     }
 }
 
@@ -77,17 +85,25 @@ static bool scan_buckets(struct set_rebuild *r, enum rebuild_need need)
     if (r->waiting[need] == 0) {
         return false;
     }
+
     const uint8_t *found = memchr(r->needs + r->cursor, (int)need, r->blocks - r->cursor);
-    found = found != NULL ? found : memchr(r->needs, (int)need, r->cursor);
+    if (found == NULL) {
+        found = memchr(r->needs, (int)need, r->cursor);
+    }
     r->cursor = (size_t)(found - r->needs);
+
     size_t first = r->cursor * BLOCK_BUCKETS, end = first;
     for (; r->cursor < r->blocks && r->needs[r->cursor] == need && end - first < SCAN_PARTS; end += BLOCK_BUCKETS) {
         change_need(r, r->cursor++, REBUILD_NOT);
     }
-    end = end < r->sums->count ? end : r->sums->count;
+    if (end > r->sums->count) {
+        end = r->sums->count;
+    }
+
     for (size_t bucket = first; bucket < end; bucket++) {
         r->before[bucket - first] = sums_around(r->sums, sums_bucket_range(r->sums, bucket));
     }
+
     struct hearsay_range range = {sums_bucket_range(r->sums, first).first, sums_bucket_range(r->sums, end - 1).last};
     scan_begin(&r->scan, range, r->sums->shift);
     r->scan_need = need;
@@ -102,13 +118,16 @@ static void correct_bucket(struct set_rebuild *r, size_t bucket, struct row_sum 
     if (listed.hash == before.hash || listed.hash == present.hash) {
         return;
     }
+
     bool has_changed = present.hash != before.hash;
     if (has_changed) {
         raise_need(r, bucket / BLOCK_BUCKETS, r->scan_need == REBUILD_AGAIN ? REBUILD_NEXT_ROUND : REBUILD_AGAIN);
     }
     if (!has_changed || r->scan_need == REBUILD_FIRST) {
         sums_add(r->sums, bucket, sums_minus(listed, before));
-        r->corrected += r->is_built && r->scan_need != REBUILD_AGAIN;
+        if (r->is_built && r->scan_need != REBUILD_AGAIN) {
+            r->corrected++;
+        }
     }
 }
 
@@ -118,6 +137,7 @@ static void correct_buckets(struct set_rebuild *r)
     for (size_t bucket = first; bucket <= last; bucket++) {
         correct_bucket(r, bucket, r->before[bucket - first]);
     }
+
     for (uint32_t i = 0; i < 2 * r->holders->count; i++) {
         struct set_margin *margin = &r->holders->all[i / 2].margins[i % 2];
         margin->needs_scan |= range_overlaps(margin->range, r->scan.range);
@@ -162,7 +182,11 @@ hearsay_err rebuild_take(struct set_rebuild *r, uint64_t last, const struct hear
     scan_shorten(&r->scan, last);
     hearsay_err err = scan_take(&r->scan, rows, count);
     if (err == HEARSAY_OK && r->scan.limit == 0) {
-        (r->holder == 0 ? correct_buckets : correct_margin)(r);
+        if (r->holder == 0) {
+            correct_buckets(r);
+        } else {
+            correct_margin(r);
+        }
     }
     return err;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Builds the sums of a set from listings: at the start, slowly in the background, and wherever a comparison has found them wrong.
+ * Builds the sums of a set from the program's listings: at the start, slowly in the background, and wherever a comparison has found them
+ * wrong.
  *
  * Rows change meanwhile, and a listing may or may not show a change that is reported during it. Such a bucket is listed again. Until then
  * its sum may count the change twice, which costs a needless comparison. It never lacks the change, which could hide a real difference.
@@ -25,25 +26,25 @@ struct set_rebuild {
     uint8_t *needs; /* an enum rebuild_need for each block of buckets */
     size_t blocks, cursor;
     size_t waiting[REBUILD_FIRST + 1]; /* blocks by need */
-    bool is_built;                     /* each bucket was listed or loaded */
+    bool is_built;                     /* every bucket has been listed or loaded */
     uint64_t corrected;
     size_t patrolled;       /* the block that the background scan marks next */
-    uint64_t patrol_credit; /* blocks times milliseconds */
+    uint64_t patrol_credit; /* the background scan may mark one block for each period_ms in here */
 
     struct row_scan scan;
     enum rebuild_need scan_need;
-    uint32_t holder; /* whose margin is scanned; 0 = buckets are */
+    uint32_t holder; /* the holder whose margin is being scanned; 0 = the scan is for buckets */
     unsigned margin;
     struct row_sum before[SCAN_PARTS]; /* the sums when the scan began */
 };
 
-/* False when memory is out. */
+/* Returns false if memory is out. */
 bool rebuild_init(struct set_rebuild *r, struct turn *turn, struct hearsay_sums *sums, struct set_holders *holders, bool is_built);
 void rebuild_deinit(struct set_rebuild *r);
 void rebuild_mark(struct set_rebuild *r, struct hearsay_range range, enum rebuild_need need);
 /* Once in each round: marks the share of all buckets that is due after elapsed_ms. */
 void rebuild_patrol(struct set_rebuild *r, uint64_t elapsed_ms, uint64_t period_ms);
-/* True if r->scan waits for a page. */
+/* Begins the most urgent scan, unless one is running. Returns true if r->scan waits for a page. */
 bool rebuild_advance(struct set_rebuild *r);
 /* Takes the page, as far as the position `last`. */
 hearsay_err rebuild_take(struct set_rebuild *r, uint64_t last, const struct hearsay_row *rows, size_t count);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See recent.h.
+ * Keeps a set's latest changes in a ring of bounded size, so that the node can compute the root that it had at an earlier moment.
  */
 #include "core/sets/recent.h"
 
@@ -30,6 +30,7 @@ void recent_add(struct recent_changes *r, const struct hearsay_allocator *memory
     } else if (r->count == r->capacity) {
         drop_oldest_change(r);
     }
+
     *nth_change(r, r->count++) = *change;
 }
 
@@ -49,7 +50,9 @@ uint64_t recent_after(const struct recent_changes *r, struct hearsay_range range
     uint64_t hash = 0;
     for (uint32_t i = 0; i < r->count; i++) {
         const struct recent_change *change = nth_change(r, i);
-        hash += change->moment > cut && range_has(range, change->position) ? change->hash : 0;
+        if (change->moment > cut && range_has(range, change->position)) {
+            hash += change->hash;
+        }
     }
     return hash;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The recent changes of a set. The sums have each change at once. A gossiped root leaves out the changes after a moment, the cut, so writes
- * that are on their way do not look like differences. A change that is missing here costs at most a needless comparison.
+ * Keeps the recent changes of a set. The sums have each change at once. A gossiped root leaves out the changes after a moment, the cut, so
+ * writes that are on their way do not look like differences. A change that is missing here costs at most a needless comparison.
  */
 #ifndef HEARSAY_SETS_RECENT_H
 #define HEARSAY_SETS_RECENT_H
@@ -22,7 +22,7 @@ struct recent_changes {
 void recent_add(struct recent_changes *r, const struct hearsay_allocator *memory, const struct recent_change *change);
 /* Frees the ring when it becomes empty. */
 void recent_expire(struct recent_changes *r, const struct hearsay_allocator *memory, uint64_t now);
-/* What the changes after the cut have added to the root of this range. */
+/* Returns what the changes after the cut have added to the root of this range. */
 uint64_t recent_after(const struct recent_changes *r, struct hearsay_range range, uint64_t cut);
 
 #endif

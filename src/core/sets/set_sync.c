@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See set_sync.h.
+ * Drives each sync through its states, between the peer's messages and the program's answers. It limits how many syncs run and how long
+ * they wait, so that a slow peer or program cannot block the other sets.
  */
 #include "core/sets/set_sync.h"
 
@@ -9,16 +10,16 @@
 #include "core/sets/shipment.h"
 #include "core/spread/links.h"
 
-#define SYNCS_MAX 16          /* of one node */
+#define SYNCS_MAX 16          /* on one node */
 #define SYNCS_OF_MEMBER_MAX 4 /* so that a slow member with many sets leaves room for others */
-#define EXCLUSIVE_US 500000U  /* after a sync has begun or brought rows */
+#define EXCLUSIVE_US 500000U  /* no other sync of the set begins for this long after one has begun or brought rows */
 #define CALL_AGAIN_US 100000U
 #define STEPS_AT_ONCE 2 /* in one instant; bounds the work for a peer that does not wait for answers */
 #define KEEPALIVE_US 2000000u
-#define SILENCE_US 10000000u     /* without any message */
-#define REQUEST_US 60000000u     /* for one answer of our program */
-#define STANDSTILL_US 600000000u /* for one turn of the peer */
-#define PAUSE_US 50000u          /* at most, between two syncs */
+#define SILENCE_US 10000000u     /* a sync ends after this long without any message */
+#define REQUEST_US 60000000u     /* the longest wait for one answer of our program */
+#define STANDSTILL_US 600000000u /* the longest wait for one turn of the peer */
+#define PAUSE_US 50000u          /* the longest pause between two syncs */
 
 enum sync_state { SYNC_DIALS, SYNC_WORKS, SYNC_ASKS, SYNC_LISTENS, SYNC_AWAITS_MERGE };
 
@@ -32,11 +33,11 @@ struct set_sync {
     struct hearsay_range range;
     uint64_t cut; /* the older of both sides' cuts; 0 = this sync proves nothing */
     bool is_accepted, is_complete;
-    bool is_after_proof; /* the holder had been in sync in this round before */
-    bool has_said_flaw;
+    bool is_after_proof; /* we had already been in sync with the holder in this round when it began */
+    bool has_sent_flaw;
     unsigned flaws_heard;
-    uint64_t heard_at, said_at, moved_at, exclusive_until;
-    unsigned steps; /* at moved_at */
+    uint64_t heard_at, sent_at, moved_at, exclusive_until;
+    unsigned steps; /* how many it has taken at the instant moved_at */
 
     struct hearsay_comparison *comparison;
     struct hearsay_set_request request;
@@ -98,11 +99,16 @@ void set_sync_end(struct set_sync *s, struct turn *turn)
     if (s->stream == 0) {
         return;
     }
+
     links_close(turn, s->stream);
     s->stream = 0;
     set->all->syncs--;
-    set->stats.comparisons += s->is_complete;
-    set->stats.comparisons_broken += s->is_accepted && !s->is_complete;
+    if (s->is_complete) {
+        set->stats.comparisons++;
+    } else if (s->is_accepted) {
+        set->stats.comparisons_broken++;
+    }
+
     if (set->asking != s) {
         destroy_sync(s);
     }
@@ -129,7 +135,7 @@ static void complete_sync(struct set_sync *s)
     }
 }
 
-/* ---- our turn; false means that the sync is over ---- */
+/* ---- our turn: a function returns false if the sync is over ---- */
 
 static bool send_in_sync(struct set_sync *s, struct turn *turn, struct set_message m)
 {
@@ -137,12 +143,16 @@ static bool send_in_sync(struct set_sync *s, struct turn *turn, struct set_messa
         turn->counters->drop_no_memory++;
         return false;
     }
+
     struct writer w = writer_of(s->out.data, s->out.capacity);
     uint64_t lost = turn->counters->drop_no_memory;
     set_message_encode(&w, &m);
     links_send(turn, s->stream, writer_bytes(&w));
-    s->set->stats.bytes_out += m.kind == SET_MESSAGE_ROWS ? 0 : w.size;
-    s->said_at = turn->now;
+
+    if (m.kind != SET_MESSAGE_ROWS) {
+        s->set->stats.bytes_out += w.size;
+    }
+    s->sent_at = turn->now;
     return turn->counters->drop_no_memory == lost;
 }
 
@@ -153,19 +163,24 @@ static bool ask_program(struct set_sync *s, struct hearsay_set_request request)
     return true;
 }
 
-static bool counts_as_good(struct turn *turn, hearsay_err err)
+/* Counts an error as a drop. Returns true if there was none. */
+static bool count_if_error(struct turn *turn, hearsay_err err)
 {
-    turn->counters->drop_no_memory += err == HEARSAY_ERR_NO_MEMORY;
-    turn->counters->drop_malformed += err == HEARSAY_ERR_MALFORMED;
+    if (err == HEARSAY_ERR_NO_MEMORY) {
+        turn->counters->drop_no_memory++;
+    } else if (err == HEARSAY_ERR_MALFORMED) {
+        turn->counters->drop_malformed++;
+    }
     return err == HEARSAY_OK;
 }
 
 static bool compare_further(struct set_sync *s, struct turn *turn)
 {
     struct hearsay_step next;
-    if (!counts_as_good(turn, hearsay_comparison_next(s->comparison, &next))) {
+    if (!count_if_error(turn, hearsay_comparison_next(s->comparison, &next))) {
         return false;
     }
+
     switch (next.type) {
     case HEARSAY_STEP_SEND:
         return send_in_sync(s, turn, (struct set_message){SET_MESSAGE_STEP, .body = next.bytes});
@@ -176,7 +191,7 @@ static bool compare_further(struct set_sync *s, struct turn *turn)
         return ask_program(s, (struct hearsay_set_request){.type = HEARSAY_SET_LIST, .range = next.range, .count = next.count});
     case HEARSAY_STEP_FOUND:
         s->set->stats.differences += next.count;
-        return shipment_begin(&s->shipment, next.differences, next.count) || counts_as_good(turn, HEARSAY_ERR_NO_MEMORY);
+        return shipment_begin(&s->shipment, next.differences, next.count) || count_if_error(turn, HEARSAY_ERR_NO_MEMORY);
     default:
         complete_sync(s);
         return false;
@@ -193,6 +208,7 @@ static bool work_once(struct set_sync *s, struct turn *turn)
         s->state = SYNC_AWAITS_MERGE;
         return send_in_sync(s, turn, rows);
     }
+
     reading.count = shipment_wanted(&s->shipment, &reading.positions);
     return reading.count > 0 ? ask_program(s, reading) : compare_further(s, turn);
 }
@@ -211,7 +227,7 @@ static void work_on_sync(struct set_sync *s, struct turn *turn)
 
 /* ---- the program ---- */
 
-/* Takes the rows of a request that was narrowed from s->request. */
+/* Takes the program's answer to `request`, which may cover only a part of s->request. */
 static hearsay_err take_answer(struct set_sync *s, const struct hearsay_set_request *request, const struct hearsay_row *rows, size_t count)
 {
     struct hearsay_range stale;
@@ -223,6 +239,7 @@ static hearsay_err take_answer(struct set_sync *s, const struct hearsay_set_requ
         s->request.count -= request->count;
         return HEARSAY_OK;
     }
+
     scan_shorten(comparison_scan(s->comparison), request->range.last);
     hearsay_err err = hearsay_comparison_list(s->comparison, rows, count);
     if (err == HEARSAY_OK && comparison_is_stale(s->comparison, &stale)) {
@@ -231,14 +248,15 @@ static hearsay_err take_answer(struct set_sync *s, const struct hearsay_set_requ
     return err;
 }
 
-/* Tells the peer that this sync proves nothing, and names the row if our own program has just been told of it. */
-static bool say_flaw(struct set_sync *s, struct turn *turn)
+/* Tells the peer that a row has failed, so that this sync proves nothing. It names the row if our own program has just been told of it. */
+static bool send_flaw(struct set_sync *s, struct turn *turn)
 {
     uint8_t body[9] = {(uint8_t)s->request.type};
-    bool is_news = !s->has_said_flaw || s->trial.has_reported;
+    bool is_news = !s->has_sent_flaw || s->trial.has_reported;
     bytes_put_u64(body + 1, s->trial.reported);
+
     s->cut = 0;
-    s->has_said_flaw = true;
+    s->has_sent_flaw = true;
     return !is_news ||
            send_in_sync(s, turn, (struct set_message){SET_MESSAGE_FLAW, .body = {body, s->trial.has_reported ? sizeof body : 0}});
 }
@@ -247,15 +265,25 @@ static void continue_sync(struct set_sync *s, struct turn *turn, enum trial_resu
 {
     bool is_merge = s->request.type == HEARSAY_SET_MERGE, is_flawed = result == TRIAL_SKIPPED || result == TRIAL_FAILED;
     s->moved_at = turn->now;
-    s->exclusive_until = is_merge && result == TRIAL_DONE ? turn->now + EXCLUSIVE_US : s->exclusive_until;
-    if (((is_flawed || s->trial.has_reported) && !say_flaw(s, turn)) || result == TRIAL_FAILED) {
+    if (is_merge && result == TRIAL_DONE) {
+        s->exclusive_until = turn->now + EXCLUSIVE_US;
+    }
+
+    bool must_send_flaw = is_flawed || s->trial.has_reported;
+    if ((must_send_flaw && !send_flaw(s, turn)) || result == TRIAL_FAILED) {
         set_sync_end(s, turn);
-    } else if (result != TRIAL_AGAIN && !(is_merge && s->request.count > 0)) {
-        if (!is_merge || send_in_sync(s, turn, (struct set_message){.kind = SET_MESSAGE_MERGED})) {
-            work_on_sync(s, turn);
-        } else {
-            set_sync_end(s, turn);
-        }
+        return;
+    }
+
+    bool asks_again = result == TRIAL_AGAIN || (is_merge && s->request.count > 0);
+    if (asks_again) {
+        return;
+    }
+
+    if (!is_merge || send_in_sync(s, turn, (struct set_message){.kind = SET_MESSAGE_MERGED})) {
+        work_on_sync(s, turn);
+    } else {
+        set_sync_end(s, turn);
     }
 }
 
@@ -264,11 +292,14 @@ struct set_sync *set_sync_next_request(struct row_set *set, struct turn *turn, s
     for (;;) {
         struct set_sync *oldest = NULL;
         for (struct set_sync *s = set->syncs; s != NULL; s = s->next) {
-            oldest = s->state == SYNC_ASKS && (oldest == NULL || s->moved_at < oldest->moved_at) ? s : oldest;
+            if (s->state == SYNC_ASKS && (oldest == NULL || s->moved_at < oldest->moved_at)) {
+                oldest = s;
+            }
         }
         if (oldest == NULL) {
             return NULL;
         }
+
         *request = oldest->request;
         if (faults_narrow(&set->faults, &oldest->trial, turn, request)) {
             return oldest;
@@ -284,12 +315,16 @@ hearsay_err set_sync_answer(struct row_set *set, struct turn *turn, const struct
     if (err != HEARSAY_OK) {
         return err;
     }
+
     enum trial_result result =
         faults_on_answer(&set->faults, &s->trial, turn, &set->request, is_ok, comparison_scan(s->comparison)->range.last);
     size_t usable = set->request.type == HEARSAY_SET_READ ? count : 0; /* good rows may share the position of a bad one */
     if (result == TRIAL_SKIPPED && take_answer(s, &set->request, rows, usable) != HEARSAY_OK) {
-        result = take_answer(s, &set->request, NULL, 0) == HEARSAY_OK ? result : TRIAL_FAILED;
+        if (take_answer(s, &set->request, NULL, 0) != HEARSAY_OK) {
+            result = TRIAL_FAILED;
+        }
     }
+
     set->asking = NULL;
     if (s->stream == 0) {
         destroy_sync(s);
@@ -301,28 +336,32 @@ hearsay_err set_sync_answer(struct row_set *set, struct turn *turn, const struct
 
 /* ---- the peer ---- */
 
-static hearsay_err hear_set_rows(struct set_sync *s, struct hearsay_bytes body)
+static hearsay_err on_set_rows(struct set_sync *s, struct hearsay_bytes body)
 {
     size_t count = 0;
     buffer_clear(&s->received);
     if (!buffer_append(&s->received, body.data, body.size)) {
         return HEARSAY_ERR_NO_MEMORY;
     }
+
     struct reader r = reader_of(buffer_bytes(&s->received));
     do {
         struct hearsay_row *row = &s->merging[count];
-        if (count++ == SHIPMENT_ROWS || !set_message_get_row(&r, &row->position, &row->content) || !range_has(s->range, row->position) ||
-            row->content.size > HEARSAY_ROW_MAX) {
+        if (count++ == SHIPMENT_ROWS || !set_message_get_row(&r, &row->position, &row->content)) {
+            return HEARSAY_ERR_MALFORMED;
+        }
+        if (!range_has(s->range, row->position) || row->content.size > HEARSAY_ROW_MAX) {
             return HEARSAY_ERR_MALFORMED;
         }
     } while (reader_left(&r) > 0);
+
     s->set->stats.rows_in += count;
     ask_program(s, (struct hearsay_set_request){.type = HEARSAY_SET_MERGE, .rows = s->merging, .count = count});
     return HEARSAY_OK;
 }
 
-/* Older versions name no row. */
-static void hear_flaw(struct set_sync *s, struct turn *turn, struct reader body)
+/* Reports the row that has failed at the peer. Older versions name no row. */
+static void on_flaw(struct set_sync *s, struct turn *turn, struct reader body)
 {
     uint8_t type = reader_u8(&body);
     uint64_t position = reader_u64(&body);
@@ -333,7 +372,12 @@ static void hear_flaw(struct set_sync *s, struct turn *turn, struct reader body)
 
 static void resume_sync(struct set_sync *s, struct turn *turn)
 {
-    s->steps = s->moved_at == turn->now ? s->steps + 1 : 1;
+    if (s->moved_at == turn->now) {
+        s->steps++;
+    } else {
+        s->steps = 1;
+    }
+
     if (s->steps <= STEPS_AT_ONCE || comparison_is_done(s->comparison)) {
         work_on_sync(s, turn);
     } else {
@@ -360,22 +404,25 @@ static bool is_in_turn(const struct set_sync *s, enum set_message_kind kind)
 bool set_sync_on_message(struct set_sync *s, struct turn *turn, const struct set_message *m)
 {
     if (!is_in_turn(s, m->kind)) {
-        return counts_as_good(turn, HEARSAY_ERR_MALFORMED);
+        return count_if_error(turn, HEARSAY_ERR_MALFORMED);
     }
+
     s->heard_at = turn->now;
     switch (m->kind) {
     case SET_MESSAGE_ACCEPT:
         s->is_accepted = true;
-        s->cut = m->cut < s->cut ? m->cut : s->cut;
+        if (m->cut < s->cut) {
+            s->cut = m->cut;
+        }
         return true;
     case SET_MESSAGE_FLAW:
         s->cut = 0;
-        hear_flaw(s, turn, reader_of(m->body));
+        on_flaw(s, turn, reader_of(m->body));
         return true;
     case SET_MESSAGE_ROWS:
-        return counts_as_good(turn, hear_set_rows(s, m->body));
+        return count_if_error(turn, on_set_rows(s, m->body));
     case SET_MESSAGE_STEP:
-        if (!counts_as_good(turn, hearsay_comparison_receive(s->comparison, m->body.data, m->body.size))) {
+        if (!count_if_error(turn, hearsay_comparison_receive(s->comparison, m->body.data, m->body.size))) {
             return false;
         }
         resume_sync(s, turn);
@@ -384,7 +431,9 @@ bool set_sync_on_message(struct set_sync *s, struct turn *turn, const struct set
         resume_sync(s, turn);
         return true;
     default:
-        turn->counters->drop_unknown_type += m->kind != SET_MESSAGE_WAIT;
+        if (m->kind != SET_MESSAGE_WAIT) {
+            turn->counters->drop_unknown_type++;
+        }
         return true;
     }
 }
@@ -416,12 +465,15 @@ static bool can_sync(const struct row_set *set, const struct turn *turn, const s
     if (!set->rebuild.is_built || set->all->syncs == SYNCS_MAX || is_program_stuck(set, turn) || is_set_busy(set, turn)) {
         return false;
     }
+
     for (const struct row_set *any = set->all->first; any != NULL; any = any->next) {
         for (const struct set_sync *s = any->syncs; s != NULL; s = s->next) {
             if (any == set && s->holder == holder->id) {
                 return false;
             }
-            of_member += s->stream != 0 && bytes_equal(pool_name(s->who), pool_name(holder->who));
+            if (s->stream != 0 && bytes_equal(pool_name(s->who), pool_name(holder->who))) {
+                of_member++;
+            }
         }
     }
     return of_member < SYNCS_OF_MEMBER_MAX;
@@ -436,6 +488,7 @@ static struct set_sync *begin_sync(struct row_set *set, struct turn *turn, const
         turn->counters->drop_no_memory++;
         return NULL;
     }
+
     s->set = set;
     s->who = pool_hold(holder->who);
     s->trial.peer = s->who->name;
@@ -447,11 +500,13 @@ static struct set_sync *begin_sync(struct row_set *set, struct turn *turn, const
     s->range = holder->common;
     s->round = set->holders.round;
     s->cut = set_cut(set, turn);
-    s->heard_at = s->said_at = s->moved_at = turn->now;
+    s->heard_at = s->sent_at = s->moved_at = turn->now;
     s->exclusive_until = turn->now + EXCLUSIVE_US;
+
     shipment_init(&s->shipment, turn->memory);
     buffer_init(&s->out, turn->memory);
     buffer_init(&s->received, turn->memory);
+
     s->next = set->syncs;
     set->syncs = s;
     set->all->syncs++;
@@ -474,13 +529,16 @@ static void give_way(struct row_set *set, struct turn *turn, const struct set_ho
 bool set_sync_on_open(struct row_set *set, struct turn *turn, struct set_holder *holder, uint32_t stream, uint64_t cut)
 {
     give_way(set, turn, holder);
-    holder->is_wanted = !can_sync(set, turn, holder); /* then we call back */
+    holder->is_wanted = !can_sync(set, turn, holder); /* if we cannot sync now, we call back later */
     struct set_sync *s = holder->is_wanted ? NULL : begin_sync(set, turn, holder, stream, false);
     if (s == NULL) {
         set_wake(set, turn, CALL_AGAIN_US + rng_below(turn->rng, CALL_AGAIN_US));
         return false;
     }
-    s->cut = cut < s->cut ? cut : s->cut;
+
+    if (cut < s->cut) {
+        s->cut = cut;
+    }
     if (!send_in_sync(s, turn, (struct set_message){SET_MESSAGE_ACCEPT, .cut = s->cut})) {
         set_sync_end(s, turn);
     }
@@ -497,7 +555,7 @@ void set_sync_on_connected(struct set_sync *s, struct turn *turn)
     }
 }
 
-/* Holders take turns. Those that must wait stay wanted. */
+/* Starts syncs with the holders whose roots differ, in turn. Those that must wait stay wanted. */
 static void call_next_holder(struct row_set *set, struct turn *turn)
 {
     const struct set_holders *h = &set->holders;
@@ -525,11 +583,13 @@ static bool keep_sync_alive(struct set_sync *s, struct turn *turn)
     if (holder != NULL && s->state != SYNC_ASKS) {
         faults_check_wait(&s->set->faults, turn, s->who->name, s->moved_at, &holder->report_at);
     }
-    if (turn->now - s->heard_at > SILENCE_US || turn->now - s->moved_at > STANDSTILL_US || is_program_stuck(s->set, turn)) {
+    bool has_timed_out = turn->now - s->heard_at > SILENCE_US || turn->now - s->moved_at > STANDSTILL_US;
+    if (has_timed_out || is_program_stuck(s->set, turn)) {
         turn->counters->drop_stream_timeout++;
         return false;
     }
-    bool is_quiet = s->is_accepted && turn->now - s->said_at >= KEEPALIVE_US;
+
+    bool is_quiet = s->is_accepted && turn->now - s->sent_at >= KEEPALIVE_US;
     return !is_quiet || send_in_sync(s, turn, (struct set_message){.kind = SET_MESSAGE_WAIT});
 }
 
@@ -543,5 +603,6 @@ void set_sync_on_timer(struct row_set *set, struct turn *turn)
             work_on_sync(s, turn);
         }
     }
+
     call_next_holder(set, turn);
 }

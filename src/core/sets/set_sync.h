@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * A sync is a comparison with one holder over a stream. A side that learns of differences sends its rows at those positions, and waits
- * until they are merged before it goes on. So one message is under way at a time, and the slower program sets the pace.
+ * Syncs a set with one holder: a comparison over a stream, and the copying of the rows that differ. A side that learns of differences sends
+ * its rows at those positions, and waits until they are merged before it goes on. So one message is under way at a time, and the slower
+ * program sets the pace.
  *
  * A set begins no further sync while one is new, brings rows, or waits for our own program. So rows arrive only once, and a slow peer holds
  * nobody else up. A set refuses a caller by closing its stream, and calls back.
@@ -14,13 +15,13 @@
 /* The sync that uses this stream, or NULL. */
 struct set_sync *set_sync_find(const struct row_sets *all, uint32_t stream);
 struct row_set *set_sync_set(const struct set_sync *s);
-/* Watches over the syncs that run, and calls a holder whose root differs. */
+/* Checks the running syncs for timeouts, and starts one with a holder whose root differs. */
 void set_sync_on_timer(struct row_set *set, struct turn *turn);
 void set_sync_on_connected(struct set_sync *s, struct turn *turn);
-/* For these two, false means that the stream shall end. */
+/* These two return false if the caller must end the stream. */
 bool set_sync_on_open(struct row_set *set, struct turn *turn, struct set_holder *holder, uint32_t stream, uint64_t cut);
 bool set_sync_on_message(struct set_sync *s, struct turn *turn, const struct set_message *m);
-/* Its stream may have ended already. A sync whose request is with the program keeps its memory until the answer. */
+/* Ends a sync, whose stream may have ended already. If the program holds its request, the memory stays until the answer. */
 void set_sync_end(struct set_sync *s, struct turn *turn);
 /* Closes the streams of all syncs. */
 void set_sync_end_all(struct row_set *set, struct turn *turn);
@@ -29,7 +30,7 @@ void set_sync_destroy_all(struct row_set *set);
 /* Could a running sync still bring a row that is older than a tombstone of this round? */
 bool set_sync_may_bring_old_rows(const struct row_set *set);
 
-/* The sync that has waited longest for the program, and its request. NULL if none waits. */
+/* Returns the sync that has waited longest for the program, and fills in its request. Returns NULL if none waits. */
 struct set_sync *set_sync_next_request(struct row_set *set, struct turn *turn, struct hearsay_set_request *request);
 /* Takes the answer to set->request. An error changes nothing. */
 hearsay_err set_sync_answer(struct row_set *set, struct turn *turn, const struct hearsay_row *rows, size_t count, bool is_ok);

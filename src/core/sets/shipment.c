@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See shipment.h.
+ * Turns the differences that a comparison has found into reads for the program and messages for the peer. It works in batches of about
+ * BATCH_BYTES, so that memory stays bounded however many rows differ.
  */
 #include "core/sets/shipment.h"
 
@@ -24,13 +25,14 @@ void shipment_deinit(struct shipment *s)
 static void insert_position(struct buffer *positions, uint64_t position)
 {
     uint64_t *sorted = (uint64_t *)(void *)positions->data;
-    size_t count = positions->size / sizeof *sorted, place = count;
-    while (place > 0 && sorted[place - 1] > position) {
-        place--;
+    size_t count = positions->size / sizeof *sorted, at = count;
+    while (at > 0 && sorted[at - 1] > position) {
+        at--;
     }
-    if (place == 0 || sorted[place - 1] != position) {
-        memmove(sorted + place + 1, sorted + place, (count - place) * sizeof *sorted);
-        sorted[place] = position;
+
+    if (at == 0 || sorted[at - 1] != position) {
+        memmove(sorted + at + 1, sorted + at, (count - at) * sizeof *sorted);
+        sorted[at] = position;
         positions->size += sizeof *sorted;
     }
 }
@@ -41,6 +43,7 @@ bool shipment_begin(struct shipment *s, const struct hearsay_difference *differe
     if (!buffer_reserve(&s->positions, count * sizeof(uint64_t))) {
         return false;
     }
+
     for (size_t i = 0; i < count; i++) {
         if (differences[i].type != HEARSAY_ONLY_THERE) {
             insert_position(&s->positions, differences[i].position);
@@ -75,7 +78,7 @@ static hearsay_err check_read_rows(const uint64_t *positions, size_t wanted, con
     return HEARSAY_OK;
 }
 
-/* Positions beyond BATCH_BYTES are read again later. */
+/* Takes rows up to BATCH_BYTES. The program reads the remaining positions again later. */
 hearsay_err shipment_take(struct shipment *s, size_t wanted, const struct hearsay_row *rows, size_t count)
 {
     const uint64_t *positions;
@@ -85,6 +88,7 @@ hearsay_err shipment_take(struct shipment *s, size_t wanted, const struct hearsa
     if (err != HEARSAY_OK) {
         return err;
     }
+
     for (; covered < wanted && size < BATCH_BYTES; covered++) {
         for (; taken < count && rows[taken].position == positions[covered]; taken++) {
             size += SET_MESSAGE_ROW_HEAD + rows[taken].content.size;
@@ -93,12 +97,14 @@ hearsay_err shipment_take(struct shipment *s, size_t wanted, const struct hearsa
     if (!buffer_reserve(&s->rows, size)) {
         return HEARSAY_ERR_NO_MEMORY;
     }
+
     struct writer w = writer_of(s->rows.data, size);
     for (size_t i = 0; i < taken; i++) {
         set_message_put_row(&w, rows[i].position, rows[i].content);
     }
     s->unsent = reader_of(writer_bytes(&w));
     s->done += covered;
+
     size_t fitting = size == 0 ? s->batch : (covered * BATCH_BYTES + size - 1) / size;
     s->batch = fitting < SHIPMENT_ROWS ? fitting : SHIPMENT_ROWS;
     return HEARSAY_OK;
@@ -114,6 +120,7 @@ size_t shipment_next(struct shipment *s, struct hearsay_bytes *body)
         size += SET_MESSAGE_ROW_HEAD + content.size;
         count++;
     }
+
     *body = reader_take(&s->unsent, size);
     return count;
 }

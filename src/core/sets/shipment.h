@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Rows on their way to a peer: positions that the program has to read, and rows that wait to be sent. The program reads in batches whose
- * size follows the size of its rows.
+ * Holds the rows on their way to a peer: positions that the program has to read, and rows that wait to be sent. The program reads in
+ * batches whose size follows the size of its rows.
  */
 #ifndef HEARSAY_SETS_SHIPMENT_H
 #define HEARSAY_SETS_SHIPMENT_H
@@ -13,15 +13,15 @@
 #define SHIPMENT_ROWS 1024 /* in one message, and in one request */
 
 struct shipment {
-    struct buffer positions; /* uint64_t, rising */
+    struct buffer positions; /* holds uint64_t in rising order */
     size_t done, batch;      /* how many of them were read, and how many to read at once */
-    struct buffer rows;      /* as in a message */
+    struct buffer rows;      /* encoded as in a message */
     struct reader unsent;
 };
 
 void shipment_init(struct shipment *s, const struct hearsay_allocator *memory);
 void shipment_deinit(struct shipment *s);
-/* Begins with the differences of which we have rows. False when memory is out. */
+/* Begins with the differences for which we have rows. Returns false if memory is out. */
 bool shipment_begin(struct shipment *s, const struct hearsay_difference *differences, size_t count);
 /* The positions to read next. Returns their number, or 0 when all are read. */
 size_t shipment_wanted(const struct shipment *s, const uint64_t **positions);
