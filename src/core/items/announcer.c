@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See announcer.h.
+ * Builds and reads the datagrams that announce items, and sets their pace. Only ids travel by gossip; the pieces follow over streams.
  */
 #include "core/items/announcer.h"
 
@@ -17,7 +17,9 @@
 
 static void shorten_interval(struct announcer *a, struct turn *turn, uint64_t interval_us)
 {
-    a->interval_us = interval_us < a->interval_us ? interval_us : a->interval_us;
+    if (interval_us < a->interval_us) {
+        a->interval_us = interval_us;
+    }
     if (!a->round.is_armed || a->round.at > turn->now + interval_us) {
         timers_set(turn->timers, &a->round, turn->now + interval_us);
     }
@@ -48,8 +50,10 @@ enum entry_class { ENTRY_NEWS, ENTRY_QUIET, ENTRY_NOTICE };
 
 static enum entry_class class_of_entry(const struct announcer *a, const struct inventory_item *item)
 {
-    bool is_notice = a->takes_notices && bytes_get_u64(item->id) == 0;
-    return is_notice ? ENTRY_NOTICE : item->news > 0 || inventory_missing(item) > 0 ? ENTRY_NEWS : ENTRY_QUIET;
+    if (a->takes_notices && bytes_get_u64(item->id) == 0) {
+        return ENTRY_NOTICE;
+    }
+    return item->news > 0 || inventory_missing(item) > 0 ? ENTRY_NEWS : ENTRY_QUIET;
 }
 
 /* Appends the items of one class, from a random one on, until `chosen` has `most`. Returns the new count. */
@@ -74,6 +78,7 @@ static void send_entries(struct announcer *a, struct turn *turn, uint32_t slot, 
     uint8_t bytes[ITEM_MESSAGE_HEAD_BYTES + HEARSAY_NAME_MAX + ENTRIES_MAX * ITEM_MESSAGE_ENTRY_BYTES];
     struct writer w = writer_of(bytes, sizeof bytes);
     item_message_encode(&w, &(struct item_message){.kind = kind, .name = bytes_of_string(members_name(m, m->self))});
+
     bool has_clock = a->clock.started_at != 0;
     if (has_clock) {
         uint8_t entry[ITEM_MESSAGE_ENTRY_BYTES] = {[ITEM_MESSAGE_ID_BYTES] = ITEM_MESSAGE_CLOCK};
@@ -81,21 +86,32 @@ static void send_entries(struct announcer *a, struct turn *turn, uint32_t slot, 
         bytes_put_u64(entry + 8, item_clock_majority_ms(&a->clock, turn->host_now));
         writer_put(&w, entry, sizeof entry);
     }
+
     size_t beside = w.size + envelope_overhead(turn->envelope) + 5, most = ENTRIES_MAX - (size_t)has_clock;
     while (most > 1 && beside + most * ITEM_MESSAGE_ENTRY_BYTES > turn->packet_bytes) {
         most--;
     }
+
+    /* Each class leaves a share of the packet to the later ones, so that none starves. */
     size_t count = choose_entries(a, turn, ENTRY_NEWS, chosen, 0, most - most / 4);
     count = choose_entries(a, turn, ENTRY_QUIET, chosen, count, a->takes_notices ? most - most / 8 : most);
-    count = a->takes_notices ? choose_entries(a, turn, ENTRY_NOTICE, chosen, count, most) : count;
+    if (a->takes_notices) {
+        count = choose_entries(a, turn, ENTRY_NOTICE, chosen, count, most);
+    }
+
     for (size_t i = 0; i < count; i++) {
         struct inventory_item *item = chosen[i];
         writer_put(&w, item->id, sizeof item->id);
         int offer = item->is_extended ? ITEM_MESSAGE_OFFERS_EXTENDED : ITEM_MESSAGE_OFFERS;
-        offer = class_of_entry(a, item) == ENTRY_NOTICE ? ITEM_MESSAGE_OFFERS_NOTICE : offer;
+        if (class_of_entry(a, item) == ENTRY_NOTICE) {
+            offer = ITEM_MESSAGE_OFFERS_NOTICE;
+        }
         writer_u8(&w, (uint8_t)((inventory_is_offered(item) ? offer : 0) | (inventory_missing(item) > 0 ? ITEM_MESSAGE_LACKS : 0)));
-        item->news -= item->news > 0;
+        if (item->news > 0) {
+            item->news--;
+        }
     }
+
     if (count > 0 || has_clock || kind == ITEM_MESSAGE_ANNOUNCE) {
         struct hearsay_bytes message = writer_bytes(&w);
         packing_send_parts(turn, members_address(m, slot), &message, 1, !envelope_encrypts(turn->envelope));
@@ -119,10 +135,12 @@ void announcer_on_round(struct announcer *a, struct turn *turn)
     for (uint32_t i = 0; i < count; i++) {
         send_entries(a, turn, slots[i], ITEM_MESSAGE_ANNOUNCE);
     }
+
     if (count == 0 || !is_quiet) {
         abilities_ask_some(a->abilities, a->membership, turn, false);
     }
     inventory_sweep(a->inventory, turn);
+
     a->interval_us = 2 * a->interval_us < INTERVAL_QUIET_US ? 2 * a->interval_us : INTERVAL_QUIET_US;
     if (a->interval_us > INTERVAL_ASKING_US && item_clock_is_asking(&a->clock, turn->host_now, UINT32_MAX)) {
         a->interval_us = INTERVAL_ASKING_US;
@@ -132,21 +150,30 @@ void announcer_on_round(struct announcer *a, struct turn *turn)
 
 /* ---- hearing ---- */
 
-static bool hear_entry(struct announcer *a, struct turn *turn, uint32_t slot, const uint8_t *id, uint8_t flags)
+/* Returns true if the entry offers an item that we lack. */
+static bool on_announced_entry(struct announcer *a, struct turn *turn, uint32_t slot, const uint8_t *id, uint8_t flags)
 {
     if ((flags & ITEM_MESSAGE_CLOCK) != 0) {
         item_clock_hear(&a->clock, turn->host_now, slot, bytes_get_u64(id), bytes_get_u64(id + 8));
         return false;
     }
+
     struct inventory_item *item = inventory_find(a->inventory, id);
     if (item != NULL && (flags & ITEM_MESSAGE_LACKS) != 0) {
         item->news |= 1;
     }
-    bool is_offered =
-        (flags & (ITEM_MESSAGE_OFFERS | ITEM_MESSAGE_OFFERS_EXTENDED | (a->takes_notices ? ITEM_MESSAGE_OFFERS_NOTICE : 0))) != 0;
-    if (!is_offered || (item == NULL && (item = inventory_enter(a->inventory, turn, id, slot)) == NULL)) {
+
+    unsigned offers = ITEM_MESSAGE_OFFERS | ITEM_MESSAGE_OFFERS_EXTENDED | (a->takes_notices ? ITEM_MESSAGE_OFFERS_NOTICE : 0);
+    if ((flags & offers) == 0) {
         return false;
     }
+    if (item == NULL) {
+        item = inventory_enter(a->inventory, turn, id, slot);
+    }
+    if (item == NULL) {
+        return false;
+    }
+
     if (item->state == INVENTORY_DROPPED && item->retry_at <= turn->now) {
         item->state = INVENTORY_HEARD;
         item->progress_at = turn->now;
@@ -161,16 +188,19 @@ bool announcer_on_message(struct announcer *a, struct turn *turn, uint32_t slot,
     struct members *members = &a->membership->members;
     struct reader r = reader_of(m->body);
     bool is_useful = false;
+
     if (item_clock_meet(&a->clock, turn->host_now)) {
         shorten_interval(a, turn, INTERVAL_ASKING_US);
     }
     if (!members_at(members, slot)->is_asked) {
         abilities_ask(a->abilities, a->membership, turn, slot);
     }
+
     for (uint32_t i = 0; i < ENTRIES_MAX && reader_left(&r) > 0; i++) {
         const uint8_t *id = reader_take(&r, ITEM_MESSAGE_ID_BYTES).data;
-        is_useful |= hear_entry(a, turn, slot, id, reader_u8(&r));
+        is_useful |= on_announced_entry(a, turn, slot, id, reader_u8(&r));
     }
+
     if (m->kind == ITEM_MESSAGE_ANNOUNCE) {
         send_entries(a, turn, slot, ITEM_MESSAGE_ANSWER);
     }

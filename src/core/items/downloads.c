@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See downloads.h.
+ * Chooses the holders from which this node fetches an item, and the pieces that it requests from each. It replaces slow holders and blames
+ * those that send wrong bytes, so that no single member can hold up an item.
  */
 #include "core/items/downloads.h"
 
@@ -32,6 +33,7 @@ void downloads_close(struct downloads *s, struct turn *turn, struct download *d)
     for (uint32_t i = 0; i < d->asked_count; i++) {
         inventory_take(d->item, d->asked[i], false);
     }
+
     d->item->downloads--;
     d->item = NULL;
     s->count--;
@@ -52,25 +54,32 @@ static uint32_t count_offers(const struct downloads *s, const struct inventory_i
 {
     uint32_t count = 0;
     for (const struct download *d = s->list; d < s->list + DOWNLOADS_MAX; d++) {
-        count += d->item == item && inventory_bit(d->offered, piece);
+        if (d->item == item && inventory_bit(d->offered, piece)) {
+            count++;
+        }
     }
     return count;
 }
 
-/* The rarest among the next useful pieces behind a random one. */
+/* Returns the rarest of the next useful pieces after a random start. Chance decides among equally rare ones. */
 static uint32_t choose_piece(const struct downloads *s, struct turn *turn, const struct download *d)
 {
     const struct inventory_item *item = d->item;
     if (item->state == INVENTORY_HEARD) {
         return item->is_manifest_taken ? PIECE_NONE : HEARSAY_PIECE_MANIFEST;
     }
+
     uint32_t bytes = inventory_bitmap_bytes(item), at = (uint32_t)rng_below(turn->rng, bytes), best = PIECE_NONE, compared = 0;
     uint64_t best_rank = UINT64_MAX;
     for (uint32_t i = 0; i < bytes && compared < PIECES_COMPARED; i++, at = at + 1 == bytes ? 0 : at + 1) {
         for (uint32_t useful = d->offered[at] & ~item->taken[at], piece = at * 8; useful != 0 && piece < item->pieces;
              useful >>= 1, piece++) {
-            uint64_t rank = (useful & 1) == 0 ? UINT64_MAX : (uint64_t)count_offers(s, item, piece) << 32 | rng_next(turn->rng) >> 32;
-            compared += useful & 1;
+            if ((useful & 1) == 0) {
+                continue;
+            }
+
+            uint64_t rank = (uint64_t)count_offers(s, item, piece) << 32 | rng_next(turn->rng) >> 32;
+            compared++;
             if (rank < best_rank) {
                 best_rank = rank;
                 best = piece;
@@ -93,11 +102,14 @@ static void request_pieces(struct downloads *s, struct turn *turn, struct downlo
     struct writer w = writer_of(numbers, sizeof numbers);
     uint32_t piece;
     while (may_request(s, d) && (piece = choose_piece(s, turn, d)) != PIECE_NONE) {
-        d->since = d->asked_count == 0 ? turn->now : d->since;
+        if (d->asked_count == 0) {
+            d->since = turn->now;
+        }
         d->asked[d->asked_count++] = (uint16_t)piece;
         inventory_take(d->item, piece, true);
         writer_u16(&w, (uint16_t)piece);
     }
+
     if (acks || w.size > 0) {
         uint16_t flags = (uint16_t)((acks ? ITEM_MESSAGE_ACKS : 0) | (d->item->is_withheld ? ITEM_MESSAGE_WITHHOLDS : 0));
         transfer_send(turn, d->stream, (struct item_message){.kind = ITEM_MESSAGE_WANT, .number = flags, .body = writer_bytes(&w)});
@@ -113,7 +125,7 @@ void downloads_request(struct downloads *s, struct turn *turn)
     }
 }
 
-/* ---- what holders say ---- */
+/* ---- messages from holders ---- */
 
 static void acknowledge(struct downloads *s, struct turn *turn, struct download *d)
 {
@@ -138,10 +150,12 @@ static bool on_piece(struct downloads *s, struct turn *turn, struct download *d,
         blame_sender(s, turn, d->member);
         return false;
     }
+
     struct transfer_job job = {.item = d->item, .sender = d->member, .stream = d->stream, .piece = m->number};
     if (!transfer_start_job(&s->writes, turn, job, m->body)) {
         return false;
     }
+
     inventory_note_sender(d->item, d->member);
     d->asked[i] = d->asked[--d->asked_count];
     acknowledge(s, turn, d);
@@ -158,6 +172,7 @@ bool downloads_on_message(struct downloads *s, struct turn *turn, struct downloa
     if (m->kind == ITEM_MESSAGE_PIECE) {
         return on_piece(s, turn, d, m);
     }
+
     if (m->kind == ITEM_MESSAGE_OFFER && !d->has_offer) {
         d->has_offer = true;
         bytes_copy(d->offered, m->body.data, m->body.size);
@@ -178,7 +193,7 @@ void downloads_on_wrong_piece(struct downloads *s, struct turn *turn, const stru
     struct download *d = downloads_find(s, job->stream);
     blame_sender(s, turn, job->sender);
     inventory_take(job->item, job->piece, false);
-    job->item->progress_at = turn->now; /* the other members get their time again */
+    job->item->progress_at = turn->now; /* the wait starts anew, so that members in good standing are asked first again */
     if (d != NULL) {
         downloads_close(s, turn, d);
     }
@@ -192,6 +207,7 @@ static bool may_ask_holder(const struct downloads *s, const struct turn *turn, c
     if (turn->now < h->from || turn->now >= h->until) {
         return false;
     }
+
     uint64_t member = reputation_key(s->members, h->slot);
     uint32_t links = 0;
     for (const struct download *d = s->list; d < s->list + DOWNLOADS_MAX; d++) {
@@ -199,6 +215,7 @@ static bool may_ask_holder(const struct downloads *s, const struct turn *turn, c
             return false;
         }
     }
+
     bool is_last_resort = turn->now - item->progress_at >= REPUTATION_WAIT_US && s->count < DOWNLOADS_MAX - KEPT_FOR_OTHER_ITEMS;
     return member != 0 && members_at(s->members, h->slot)->state == MESSAGE_STATE_ALIVE &&
            (is_last_resort || !reputation_is_bad(s->reputation, turn, member));
@@ -212,6 +229,7 @@ static bool has_near_holder(const struct downloads *s, const struct turn *turn, 
             return true;
         }
     }
+
     for (const struct inventory_holder *h = item->holders; h < item->holders + INVENTORY_HOLDERS; h++) {
         if (h->until > turn->now && members_is_living(s->members, h->slot) && site_map_is_near(s->sites, s->members, h->slot)) {
             return true;
@@ -220,7 +238,10 @@ static bool has_near_holder(const struct downloads *s, const struct turn *turn, 
     return false;
 }
 
-/* A random one, so that announcing more often gains a member nothing. Other sites serve only while our own has nothing to give. */
+/*
+ * Chooses a holder at random, so that announcing more often gains a member nothing. Other sites serve only while our own site has no
+ * holder, or the item is stalled.
+ */
 static struct inventory_holder *choose_holder(const struct downloads *s, struct turn *turn, struct inventory_item *item)
 {
     uint64_t first = rng_below(turn->rng, INVENTORY_HOLDERS);
@@ -237,8 +258,12 @@ static struct inventory_holder *choose_holder(const struct downloads *s, struct 
 static bool needs_download(const struct downloads *s, const struct turn *turn, const struct inventory_item *item)
 {
     uint64_t useful = inventory_missing(item) + (turn->now - item->progress_at) / STALLED_US;
-    return item->downloads < useful && item->downloads < OF_ONE_ITEM &&
-           s->count + (item->downloads > 0 ? KEPT_FOR_OTHER_ITEMS : 0) < DOWNLOADS_MAX;
+    if (item->downloads >= useful || item->downloads >= OF_ONE_ITEM) {
+        return false;
+    }
+
+    uint32_t reserved = item->downloads > 0 ? KEPT_FOR_OTHER_ITEMS : 0;
+    return s->count + reserved < DOWNLOADS_MAX;
 }
 
 static void open_downloads(struct downloads *s, struct turn *turn, struct inventory_item *item)
@@ -247,11 +272,13 @@ static void open_downloads(struct downloads *s, struct turn *turn, struct invent
         if (d->item != NULL) {
             continue;
         }
+
         struct inventory_holder *h = choose_holder(s, turn, item);
         uint32_t stream = h == NULL ? 0 : links_open(turn, ITEM_MESSAGE_TYPE, members_at(s->members, h->slot)->identity);
         if (stream == 0) {
             return;
         }
+
         *d = (struct download){
             .item = item, .holder = *h, .member = reputation_key(s->members, h->slot), .stream = stream, .since = turn->now};
         h->until = 0;
@@ -265,12 +292,12 @@ static bool is_idle_download(const struct download *d)
     return d->has_offer && d->asked_count == 0;
 }
 
-/* Could an idle download deliver much sooner what this one waits for? */
+/* Could an idle download deliver the piece that `slow` waits for much sooner? */
 static bool is_overtaken(const struct downloads *s, const struct download *slow, uint64_t waited)
 {
     for (const struct download *d = s->list; d < s->list + DOWNLOADS_MAX && slow->asked_count > 0; d++) {
-        if (d->item == slow->item && is_idle_download(d) && waited > SLOWER_TIMES * d->gap_us &&
-            (slow->asked[0] == HEARSAY_PIECE_MANIFEST || inventory_bit(d->offered, slow->asked[0]))) {
+        bool is_much_faster = d->item == slow->item && is_idle_download(d) && waited > SLOWER_TIMES * d->gap_us;
+        if (is_much_faster && (slow->asked[0] == HEARSAY_PIECE_MANIFEST || inventory_bit(d->offered, slow->asked[0]))) {
             return true;
         }
     }
@@ -309,6 +336,7 @@ bool downloads_review(struct downloads *s, struct turn *turn, const struct inven
             review_download(s, turn, d);
         }
     }
+
     uint32_t first = (uint32_t)rng_below(turn->rng, inventory->count);
     for (uint32_t i = 0; i < inventory->count; i++) {
         struct inventory_item *item = inventory->items[(first + i) % inventory->count];
@@ -317,6 +345,7 @@ bool downloads_review(struct downloads *s, struct turn *turn, const struct inven
             is_waiting = true;
         }
     }
+
     downloads_request(s, turn);
     return is_waiting || s->count > 0;
 }

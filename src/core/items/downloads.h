@@ -21,7 +21,7 @@ struct download {
     bool has_offer;
     uint32_t asked_count;
     uint16_t asked[TRANSFER_REQUESTS_MAX];
-    uint64_t since;  /* it waits, or is idle, since then */
+    uint64_t since;  /* when it began to wait for an answer, or to be idle */
     uint64_t gap_us; /* how long it waited for its last answer */
     uint8_t offered[ITEM_MESSAGE_BITMAP_MAX];
 };
@@ -35,14 +35,14 @@ struct downloads {
     struct transfer_jobs writes;
 };
 
-/* Closes downloads that are stuck and opens new ones. False if nothing is left to wait for. */
+/* Closes downloads that are stuck and opens new ones. Returns false if nothing is left to wait for. */
 bool downloads_review(struct downloads *s, struct turn *turn, const struct inventory *inventory);
 /* Requests pieces wherever there is room. */
 void downloads_request(struct downloads *s, struct turn *turn);
 void downloads_end_item(struct downloads *s, struct turn *turn, const struct inventory_item *item);
 
 struct download *downloads_find(struct downloads *s, uint32_t stream);
-/* False: end the link. */
+/* Returns false if the caller must end the link. */
 bool downloads_on_message(struct downloads *s, struct turn *turn, struct download *d, const struct item_message *m);
 void downloads_close(struct downloads *s, struct turn *turn, struct download *d); /* its link may have ended already */
 /* The host found that a piece has the wrong hash. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See inventory.h.
+ * Keeps the known items in an array sorted by id. It limits the items that we have only heard of, because any member can announce ids.
  */
 #include "core/items/inventory.h"
 
@@ -49,12 +49,17 @@ static bool make_room_for_item(struct inventory *v, struct turn *turn, uint32_t 
     uint32_t heard = 0, heard_of_one = 0, oldest = INVENTORY_MAX;
     for (uint32_t i = 0; i < v->count; i++) {
         const struct inventory_item *item = v->items[i];
-        heard += item->state == INVENTORY_HEARD;
-        heard_of_one += item->state == INVENTORY_HEARD && item->announcer == announcer;
+        if (item->state == INVENTORY_HEARD) {
+            heard++;
+            if (item->announcer == announcer) {
+                heard_of_one++;
+            }
+        }
         if (item->state == INVENTORY_DROPPED && (oldest == INVENTORY_MAX || item->heard_at < v->items[oldest]->heard_at)) {
             oldest = i;
         }
     }
+
     if (announcer != MEMBERS_NONE && (heard >= HEARD_MAX || heard_of_one >= HEARD_OF_ONE_MAX)) {
         return false;
     }
@@ -71,10 +76,12 @@ struct inventory_item *inventory_enter(struct inventory *v, struct turn *turn, c
         turn->counters->drop_items_full++;
         return NULL;
     }
+
     uint32_t index = index_of_id(v, id);
     memcpy(item->id, id, ITEM_MESSAGE_ID_BYTES);
     item->announcer = announcer;
     item->heard_at = item->progress_at = turn->now;
+
     memmove(v->items + index + 1, v->items + index, (v->count - index) * sizeof(struct inventory_item *));
     v->items[index] = item;
     v->count++;
@@ -100,14 +107,19 @@ bool inventory_add(struct inventory_item *item, struct turn *turn, uint32_t size
     if (item->stored == NULL) {
         return false;
     }
+
     item->taken = item->stored + bitmap_bytes;
     item->state = INVENTORY_ADDED;
     item->size = size;
     item->pieces = pieces;
     item->progress_at = turn->now;
+
     for (uint32_t piece = 0; piece < pieces && piece / 8 < stored.size; piece++) {
-        inventory_set_bit(item->stored, piece, inventory_bit(stored.data, piece));
-        item->stored_count += inventory_bit(stored.data, piece);
+        bool is_stored = inventory_bit(stored.data, piece);
+        inventory_set_bit(item->stored, piece, is_stored);
+        if (is_stored) {
+            item->stored_count++;
+        }
     }
     memcpy(item->taken, item->stored, bitmap_bytes);
     return true;
@@ -117,8 +129,12 @@ void inventory_drop(struct inventory_item *item, struct turn *turn, bool is_for_
 {
     struct inventory_item dropped = {.state = INVENTORY_DROPPED, .heard_at = turn->now, .announcer = MEMBERS_NONE};
     dropped.retry_at = is_for_now ? turn->now + (RETRY_FIRST_US << item->failures) : UINT64_MAX;
-    dropped.failures = (uint8_t)(item->failures + (item->failures < RETRY_DOUBLINGS));
+    dropped.failures = item->failures;
+    if (dropped.failures < RETRY_DOUBLINGS) {
+        dropped.failures++;
+    }
     memcpy(dropped.id, item->id, sizeof dropped.id);
+
     memory_free(turn->memory, item->stored);
     *item = dropped;
 }
@@ -145,11 +161,17 @@ void inventory_note_holder(struct inventory_item *item, struct inventory_holder 
     struct inventory_holder *oldest = item->holders;
     for (struct inventory_holder *h = item->holders; h < item->holders + INVENTORY_HOLDERS; h++) {
         if (h->until != 0 && h->slot == holder.slot) {
-            h->until = h->until > holder.until ? h->until : holder.until;
-            h->from = h->from > holder.from ? h->from : holder.from;
+            if (holder.until > h->until) {
+                h->until = holder.until;
+            }
+            if (holder.from > h->from) {
+                h->from = holder.from;
+            }
             return;
         }
-        oldest = h->until < oldest->until ? h : oldest;
+        if (h->until < oldest->until) {
+            oldest = h;
+        }
     }
     *oldest = holder;
 }
@@ -169,6 +191,7 @@ bool inventory_parse_id(const char *text, uint8_t id[ITEM_MESSAGE_ID_BYTES])
     if (bytes_of_string(text).size != HEARSAY_ITEM_ID_DIGITS) {
         return false;
     }
+
     for (size_t i = 0; i < ITEM_MESSAGE_ID_BYTES; i++) {
         const char *high = memchr(id_digits, text[2 * i], sizeof id_digits), *low = memchr(id_digits, text[2 * i + 1], sizeof id_digits);
         if (high == NULL || low == NULL) {
@@ -187,6 +210,7 @@ bool inventory_notify(const struct inventory_item *item, struct turn *turn, stru
         id[2 * i] = id_digits[item->id[i] >> 4];
         id[2 * i + 1] = id_digits[item->id[i] & 15];
     }
+
     event.name = id;
     outbox_notify(turn->outbox, &event);
     return lost == *turn->outbox->lost;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The items that a node knows of: which pieces its host has stored, and which members offer them. A dropped item stays in the inventory
- * while members announce it, so that the node does not fetch it again.
+ * Lists the items that a node knows of: which pieces its host has stored, and which members offer them. A dropped item stays in the
+ * inventory while members announce it, so that the node does not fetch it again.
  */
 #ifndef HEARSAY_ITEMS_INVENTORY_H
 #define HEARSAY_ITEMS_INVENTORY_H
@@ -31,14 +31,14 @@ struct inventory_item {
     enum inventory_state state;
     bool is_withheld, is_manifest_taken;
     bool is_extended; /* see hearsay_item_set_extended */
-    uint32_t news;    /* so many more announcements prefer it */
-    uint8_t failures; /* of the host */
+    uint32_t news;    /* how many more announcements give it priority */
+    uint8_t failures; /* how often the host has dropped it; each time doubles the pause before a retry */
     uint32_t size, pieces, stored_count;
-    uint32_t downloads;      /* that are open */
+    uint32_t downloads;      /* how many are open */
     uint32_t announcer;      /* slot of the member that announced it first */
     uint8_t *stored, *taken; /* bitmaps in one allocation; a taken piece is requested, being written or stored */
     uint64_t heard_at, progress_at;
-    uint64_t retry_at; /* DROPPED */
+    uint64_t retry_at; /* when a dropped item may be fetched again */
     struct inventory_holder holders[INVENTORY_HOLDERS];
     uint64_t senders[INVENTORY_SENDERS]; /* reputation keys */
 };
@@ -76,12 +76,12 @@ static inline bool inventory_is_offered(const struct inventory_item *item)
 
 void inventory_deinit(struct inventory *v, const struct hearsay_allocator *memory);
 struct inventory_item *inventory_find(const struct inventory *v, const uint8_t *id);
-/* Enters an unknown id as HEARD. announcer is MEMBERS_NONE for the host. NULL if there is no room. */
+/* Enters an unknown id as HEARD. announcer is MEMBERS_NONE for the host. Returns NULL if there is no room. */
 struct inventory_item *inventory_enter(struct inventory *v, struct turn *turn, const uint8_t *id, uint32_t announcer);
 /* Removes the items that nobody offers any more, unless the host has them. */
 void inventory_sweep(struct inventory *v, struct turn *turn);
 
-/* Makes the item ADDED. False if memory is out. */
+/* Makes the item ADDED. Returns false if memory is out. */
 bool inventory_add(struct inventory_item *item, struct turn *turn, uint32_t size, struct hearsay_bytes stored);
 void inventory_drop(struct inventory_item *item, struct turn *turn, bool is_for_now);
 void inventory_take(struct inventory_item *item, uint32_t piece, bool is_taken);
@@ -90,7 +90,7 @@ void inventory_note_holder(struct inventory_item *item, struct inventory_holder 
 void inventory_note_sender(struct inventory_item *item, uint64_t member);
 
 bool inventory_parse_id(const char *text, uint8_t id[ITEM_MESSAGE_ID_BYTES]);
-/* Gives the host an event with the item's id as its name. False if memory is out. */
+/* Gives the host an event with the item's id as its name. Returns false if memory is out. */
 bool inventory_notify(const struct inventory_item *item, struct turn *turn, struct hearsay_event event);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The time by which items are dated: the median of the wall clocks of this node and of the last members that announced theirs. One wrong
- * clock among three therefore changes nothing. A node without a majority takes the time of a member that has one. Two nodes that disagree
- * both take the earlier clock. Clocks are kept as offsets from the host's steady clock.
+ * Gives the time by which items are dated: the median of the wall clocks of this node and of the last members that announced theirs. One
+ * wrong clock among three therefore changes nothing. A node without a majority takes the time of a member that has one. Two nodes that
+ * disagree both take the earlier clock. Clocks are kept as offsets from the host's steady clock.
  */
 #ifndef HEARSAY_ITEMS_ITEM_CLOCK_H
 #define HEARSAY_ITEMS_ITEM_CLOCK_H
@@ -13,24 +13,24 @@
 
 struct item_clock {
     uint64_t started_at; /* 0 = the host has not set the clock */
-    uint64_t met_at;     /* the start, or the first message after being alone */
-    uint64_t heard_at;   /* the last message, with or without a clock */
+    uint64_t met_at;     /* when the node started, or got its first message after being alone */
+    uint64_t heard_at;   /* when the last message came, with or without a clock */
     int64_t offset_ms;
     struct {
         uint64_t heard_at; /* 0 = never */
         int64_t offset_ms;
         uint32_t slot;
-    } peers[ITEM_CLOCK_PEERS], lent; /* lent: the time of a member's majority */
+    } peers[ITEM_CLOCK_PEERS], lent; /* lent: the time on which another member's majority agrees */
 };
 
 void item_clock_set(struct item_clock *c, uint64_t host_now, uint64_t unix_ms);
-/* A member has sent a message about items. True if the node was alone until now. */
+/* Notes that a member has sent a message about items. Returns true if the node was alone until now. */
 bool item_clock_meet(struct item_clock *c, uint64_t host_now);
 /* majority_ms is the member's item_clock_majority_ms. */
 void item_clock_hear(struct item_clock *c, uint64_t host_now, uint32_t slot, uint64_t unix_ms, uint64_t majority_ms);
 uint64_t item_clock_own_ms(const struct item_clock *c, uint64_t host_now);
 uint64_t item_clock_latest_ms(const struct item_clock *c, uint64_t host_now);
-/* 0 unless most of at least two clocks agree. */
+/* Returns the median if there are at least two clocks and most of them agree, and otherwise 0. */
 uint64_t item_clock_majority_ms(const struct item_clock *c, uint64_t host_now);
 /* True for some seconds after met_at, while fewer than two members, and fewer than `others`, have told their clocks. */
 bool item_clock_is_asking(const struct item_clock *c, uint64_t host_now, uint32_t others);

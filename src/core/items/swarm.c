@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See swarm.h.
+ * Connects the announcer, the downloads and the uploads to the network and the host, so that the node deals with one part only. It checks
+ * that each sender is a living member, and keeps the three in step when an item is added, completed or dropped.
  */
 #include "core/items/swarm.h"
 
@@ -22,6 +23,7 @@ void swarm_on_timer(struct swarm *s, struct turn *turn, const struct timer *time
         announcer_on_round(&s->announcer, turn);
         return;
     }
+
     uploads_serve(&s->uploads, turn);
     if (downloads_review(&s->downloads, turn, &s->inventory) || s->uploads.count > 0) {
         review_within(s, turn, REVIEW_US);
@@ -34,16 +36,18 @@ static bool read_item_message(struct turn *turn, struct hearsay_bytes bytes, str
 {
     bool is_good = item_message_decode(bytes, m);
     turn->counters->item_bytes_in += bytes.size;
-    turn->counters->drop_malformed += !is_good;
+    if (!is_good) {
+        turn->counters->drop_malformed++;
+    }
     return is_good;
 }
 
-/* The living member of this name, if the message comes from its host; else MEMBERS_NONE. */
+/* Returns the slot of the living member of this name if the message comes from its host, and otherwise MEMBERS_NONE. */
 static uint32_t find_item_sender(const struct swarm *s, struct turn *turn, struct hearsay_bytes name, const struct hearsay_address *from)
 {
     uint32_t slot = s == NULL ? MEMBERS_NONE : members_find(s->members, name);
-    if (slot == MEMBERS_NONE || slot == s->members->self || members_at(s->members, slot)->state != MESSAGE_STATE_ALIVE ||
-        !address_same_host(members_address(s->members, slot), from)) {
+    bool is_other_alive = slot != MEMBERS_NONE && slot != s->members->self && members_at(s->members, slot)->state == MESSAGE_STATE_ALIVE;
+    if (!is_other_alive || !address_same_host(members_address(s->members, slot), from)) {
         turn->counters->drop_store_stranger++;
         return MEMBERS_NONE;
     }
@@ -57,6 +61,7 @@ void swarm_on_packet(struct swarm *s, struct turn *turn, struct hearsay_bytes me
     if (slot == MEMBERS_NONE) {
         return;
     }
+
     if (m.kind != ITEM_MESSAGE_ANNOUNCE && m.kind != ITEM_MESSAGE_ANSWER) {
         turn->counters->drop_unknown_type++;
     } else if (announcer_on_message(&s->announcer, turn, slot, &m)) {
@@ -72,6 +77,7 @@ static bool on_item_open(struct swarm *s, struct turn *turn, uint32_t stream, co
     if (slot == MEMBERS_NONE || item == NULL || !inventory_is_offered(item)) {
         return false;
     }
+
     *who = pool_hold(members_at(s->members, slot)->identity);
     review_within(s, turn, REVIEW_US);
     return uploads_open(&s->uploads, turn, stream, *who, item);
@@ -87,14 +93,18 @@ static bool on_item_frame(void *context, struct turn *turn, uint32_t stream, con
     if (!read_item_message(turn, message, &m)) {
         return false;
     }
+
     if (download != NULL) {
         return downloads_on_message(&s->downloads, turn, download, &m);
     }
     if (upload == NULL) {
         return m.kind == ITEM_MESSAGE_OPEN && *who == NULL && on_item_open(s, turn, stream, who, from, &m);
     }
-    turn->counters->drop_unknown_type += m.kind != ITEM_MESSAGE_WANT;
-    return m.kind != ITEM_MESSAGE_WANT || uploads_on_want(&s->uploads, turn, upload, &m);
+    if (m.kind != ITEM_MESSAGE_WANT) {
+        turn->counters->drop_unknown_type++;
+        return true;
+    }
+    return uploads_on_want(&s->uploads, turn, upload, &m);
 }
 
 static void on_item_link_connected(void *context, struct turn *turn, uint32_t stream)
@@ -126,11 +136,13 @@ struct swarm *swarm_create(struct turn *turn, struct membership *membership, str
     if (s == NULL) {
         return NULL;
     }
+
     s->downloads.members = s->members = &membership->members;
     s->downloads.sites = &membership->sites;
     s->downloads.reputation = s->reputation = reputation;
     s->announcer = (struct announcer){.membership = membership, .abilities = abilities, .inventory = &s->inventory};
     s->review.kind = TIMER_SWARM;
+
     announcer_start(&s->announcer, turn);
     links_listen(turn, &(struct link_listener){.type = ITEM_MESSAGE_TYPE,
                                                .context = s,
@@ -181,6 +193,7 @@ static void finish_if_whole(struct swarm *s, struct turn *turn, struct inventory
     if (inventory_missing(item) > 0) {
         return;
     }
+
     downloads_end_item(&s->downloads, turn, item);
     review_within(s, turn, REVIEW_SOON_US);
     if (!inventory_notify(item, turn, (struct hearsay_event){.type = HEARSAY_PIECES_WHOLE})) {
@@ -194,14 +207,18 @@ hearsay_err swarm_add(struct swarm *s, struct turn *turn, const char *id, uint32
     if (s == NULL || !inventory_parse_id(id, bytes)) {
         return swarm_why_not_found(s);
     }
+
     struct inventory_item *item = inventory_find(&s->inventory, bytes);
     if (item != NULL && item->state == INVENTORY_ADDED) {
         return HEARSAY_OK;
     }
-    item = item != NULL ? item : inventory_enter(&s->inventory, turn, bytes, MEMBERS_NONE);
+    if (item == NULL) {
+        item = inventory_enter(&s->inventory, turn, bytes, MEMBERS_NONE);
+    }
     if (item == NULL || !inventory_add(item, turn, size, stored)) {
         return HEARSAY_ERR_NO_MEMORY;
     }
+
     item->is_withheld = is_withheld;
     announcer_on_news(&s->announcer, turn, item);
     review_within(s, turn, REVIEW_SOON_US);
@@ -215,10 +232,12 @@ hearsay_err swarm_accept(struct swarm *s, struct turn *turn, const char *id)
     if (item == NULL || item->state != INVENTORY_ADDED) {
         return swarm_why_not_found(s);
     }
+
     for (uint32_t i = 0; i < INVENTORY_SENDERS && item->senders[i] != 0; i++) {
         reputation_credit(s->reputation, item->senders[i]);
         item->senders[i] = 0;
     }
+
     if (item->is_withheld) {
         item->is_withheld = false;
         announcer_on_news(&s->announcer, turn, item);
@@ -232,10 +251,13 @@ hearsay_err swarm_drop(struct swarm *s, struct turn *turn, const char *id, enum 
     if (item == NULL) {
         return swarm_why_not_found(s);
     }
-    for (uint32_t i = 0; why == HEARSAY_DROP_INVALID && i < INVENTORY_SENDERS && item->senders[i] != 0; i++) {
-        reputation_strike(s->reputation, turn, item->senders[i], REPUTATION_INVALID);
+
+    if (why == HEARSAY_DROP_INVALID) {
+        for (uint32_t i = 0; i < INVENTORY_SENDERS && item->senders[i] != 0; i++) {
+            reputation_strike(s->reputation, turn, item->senders[i], REPUTATION_INVALID);
+        }
+        turn->counters->items_rejected++;
     }
-    turn->counters->items_rejected += why == HEARSAY_DROP_INVALID;
     drop_item(s, turn, item, why == HEARSAY_DROP_FOR_NOW);
     return HEARSAY_OK;
 }
@@ -269,6 +291,7 @@ hearsay_err swarm_piece_done(struct swarm *s, struct turn *turn, uint32_t ticket
     } else {
         return swarm_why_not_found(s);
     }
+
     if (job.item != NULL) {
         announcer_on_traffic(&s->announcer, turn, job.item);
     }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * A node's part in spreading items: it routes messages, timers and the host's answers to the announcer, the downloads and the uploads.
- * include/hearsay/items.h says what the host does. Packets and calls of the host accept NULL: a node without `items`.
+ * Runs a node's part in spreading items: it routes messages, timers and the host's answers to the announcer, the downloads and the uploads.
+ * include/hearsay/items.h says what the host does. The functions for packets and for the host's calls accept a NULL swarm, which stands for
+ * a node without the option `items`.
  */
 #ifndef HEARSAY_ITEMS_SWARM_H
 #define HEARSAY_ITEMS_SWARM_H
@@ -20,7 +21,7 @@ struct swarm {
     struct timer review;
 };
 
-/* NULL if memory is out. */
+/* Returns NULL if memory is out. */
 struct swarm *swarm_create(struct turn *turn, struct membership *membership, struct abilities *abilities, struct reputation *reputation);
 void swarm_destroy(struct swarm *s, const struct hearsay_allocator *memory);
 

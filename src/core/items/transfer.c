@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See transfer.h. Reads have even tickets and writes odd ones, so each side counts its own.
+ * Sends the messages of a transfer, and tracks the pieces that the host reads or writes, because the core does no I/O itself. Reads have
+ * even tickets and writes odd ones, so that uploads and downloads can each count their own.
  */
 #include "core/items/transfer.h"
 
@@ -14,6 +15,7 @@ void transfer_send(struct turn *turn, uint32_t stream, struct item_message messa
         turn->counters->drop_no_memory++;
         return;
     }
+
     item_message_encode(&w, &message);
     links_send(turn, stream, writer_bytes(&w));
     turn->counters->item_bytes_out += size;
@@ -29,6 +31,7 @@ bool transfer_start_job(struct transfer_jobs *jobs, struct turn *turn, struct tr
     if (jobs->count == TRANSFER_JOBS_MAX || !inventory_notify(job.item, turn, event)) {
         return false;
     }
+
     jobs->list[jobs->count++] = job;
     return true;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * What downloads and uploads share: messages on a link, and the jobs that wait for the host to read or write a piece.
+ * Holds what downloads and uploads share: messages on a link, and the jobs that wait for the host to read or write a piece.
  */
 #ifndef HEARSAY_ITEMS_TRANSFER_H
 #define HEARSAY_ITEMS_TRANSFER_H
@@ -11,8 +11,8 @@
 #define TRANSFER_JOBS_MAX 48
 
 struct transfer_job {
-    struct inventory_item *item; /* NULL: it was dropped meanwhile */
-    uint64_t sender;             /* of a write: reputation key */
+    struct inventory_item *item; /* NULL if the item was dropped meanwhile */
+    uint64_t sender;             /* for a write: the reputation key of the member that sent the piece */
     uint32_t ticket, stream, piece;
 };
 
@@ -22,9 +22,9 @@ struct transfer_jobs {
 };
 
 void transfer_send(struct turn *turn, uint32_t stream, struct item_message message);
-/* Asks the host to write these bytes, or to read the piece if there are none. False if there is no room for the job. */
+/* Asks the host to write these bytes, or to read the piece if there are none. Returns false if there is no room for the job. */
 bool transfer_start_job(struct transfer_jobs *jobs, struct turn *turn, struct transfer_job job, struct hearsay_bytes bytes);
-/* Moves the job with this ticket to *job. False if there is none. */
+/* Moves the job with this ticket to *job. Returns false if there is none. */
 bool transfer_end_job(struct transfer_jobs *jobs, uint32_t ticket, struct transfer_job *job);
 void transfer_forget_item(struct transfer_jobs *jobs, const struct inventory_item *item);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See uploads.h.
+ * Admits the members that want an item, and paces the pieces that they get, so that serving items neither starves one member nor delays the
+ * probes of the failure detector.
  */
 #include "core/items/uploads.h"
 
@@ -8,7 +9,7 @@
 
 #define OF_ONE_ITEM 8
 #define OF_ONE_MEMBER 4
-#define DEAD_ENDS_MAX 2 /* the sooner they have the item, the sooner they help */
+#define DEAD_ENDS_MAX 2 /* we serve few members that withhold the item at once, so that each gets it whole and can pass it on sooner */
 #define SMALL_PIECES 2  /* an item of this size is sent before a refusal would arrive */
 #define WINDOW_LEAST 2
 #define QUEUE_TARGET_US 10000u
@@ -54,7 +55,7 @@ static bool is_stale_upload(const struct upload *u, const struct turn *turn)
     return turn->now - u->active_at > (count_owed(u) == 0 ? IDLE_US : turn_ms(turn->options->stream_timeout_ms));
 }
 
-static bool say_busy(struct turn *turn, uint32_t stream)
+static bool refuse_as_busy(struct turn *turn, uint32_t stream)
 {
     transfer_send(turn, stream, (struct item_message){.kind = ITEM_MESSAGE_BUSY});
     return false;
@@ -68,20 +69,27 @@ bool uploads_open(struct uploads *s, struct turn *turn, uint32_t stream, const s
         if (u->item != NULL && (is_stale_upload(u, turn) || (u->item == item && u->member == member))) {
             uploads_close(s, turn, u);
         }
-        unused = u->item == NULL ? u : unused;
-        of_item += u->item == item;
-        of_member += u->item != NULL && u->member == member;
+        if (u->item == NULL) {
+            unused = u;
+        }
+        if (u->item == item) {
+            of_item++;
+        }
+        if (u->item != NULL && u->member == member) {
+            of_member++;
+        }
     }
     if (unused == NULL || of_item >= OF_ONE_ITEM || of_member > OF_ONE_MEMBER) {
-        return say_busy(turn, stream);
+        return refuse_as_busy(turn, stream);
     }
+
     *unused = (struct upload){.item = item, .member = member, .stream = stream, .active_at = turn->now};
     s->count++;
     transfer_send(turn, stream, (struct item_message){.kind = ITEM_MESSAGE_OFFER, .body = {item->stored, inventory_bitmap_bytes(item)}});
     return true;
 }
 
-/* A slow or silent member does not keep the others waiting. */
+/* Is the member late with its ack? Its pieces then leave the shared window, so that it does not keep the others waiting. */
 static bool is_overdue(const struct upload *u, const struct turn *turn)
 {
     return u->unacked > 0 && turn->now - u->sent_at[0] > u->round_trip_us + OVERDUE_US;
@@ -91,8 +99,11 @@ static bool admit_dead_end(const struct uploads *s, const struct turn *turn, str
 {
     uint32_t count = 0;
     for (const struct upload *u = s->list; u < s->list + UPLOADS_MAX; u++) {
-        count += u->item == newcomer->item && u->is_dead_end && count_owed(u) > 0 && !is_overdue(u, turn);
+        if (u->item == newcomer->item && u->is_dead_end && count_owed(u) > 0 && !is_overdue(u, turn)) {
+            count++;
+        }
     }
+
     newcomer->is_dead_end = true;
     return count < DEAD_ENDS_MAX || newcomer->item->pieces <= SMALL_PIECES;
 }
@@ -113,6 +124,7 @@ void uploads_on_stored(struct uploads *s, struct turn *turn, const struct invent
         if (u->item != item) {
             continue;
         }
+
         bytes_put_u16(u->news + u->news_size, (uint16_t)piece);
         u->news_size += 2;
         if (u->news_size == sizeof u->news || count_owed(u) == 0) {
@@ -133,7 +145,7 @@ static void read_next_piece(struct uploads *s, struct turn *turn, struct upload 
     }
 }
 
-/* The next one with the fewest pieces under way, so that a distant member does not take the whole window. */
+/* Chooses the next upload with the fewest pieces under way, so that a distant member does not take the whole window. */
 static struct upload *choose_upload(struct uploads *s, const struct turn *turn)
 {
     struct upload *best = NULL;
@@ -151,8 +163,11 @@ void uploads_serve(struct uploads *s, struct turn *turn)
 {
     uint32_t in_flight = s->reads.count;
     for (const struct upload *u = s->list; u < s->list + UPLOADS_MAX; u++) {
-        in_flight += u->item != NULL && !is_overdue(u, turn) ? u->unacked : 0;
+        if (u->item != NULL && !is_overdue(u, turn)) {
+            in_flight += u->unacked;
+        }
     }
+
     for (struct upload *u; in_flight < WINDOW_LEAST + s->extra_window && (u = choose_upload(s, turn)) != NULL; in_flight++) {
         s->next = (uint32_t)(u - s->list) + 1;
         read_next_piece(s, turn, u);
@@ -170,6 +185,7 @@ void uploads_on_read(struct uploads *s, struct turn *turn, const struct transfer
     } else if (u != NULL) {
         uploads_close(s, turn, u);
     }
+
     uploads_serve(s, turn);
 }
 
@@ -178,7 +194,10 @@ static void on_piece_acked(struct uploads *s, const struct turn *turn, struct up
     uint64_t delay = turn->now - u->sent_at[0] + 1;
     memmove(u->sent_at, u->sent_at + 1, --u->unacked * sizeof u->sent_at[0]);
     u->active_at = turn->now;
-    u->round_trip_us = delay < u->round_trip_us ? delay : u->round_trip_us;
+    if (delay < u->round_trip_us) {
+        u->round_trip_us = delay;
+    }
+
     if (delay > u->round_trip_us + u->round_trip_us / 4 + QUEUE_TARGET_US) {
         s->extra_window = s->extra_window * 3 / 4;
     } else if (u->wanted_count > 0 && WINDOW_LEAST + s->extra_window < TRANSFER_REQUESTS_MAX) {
@@ -193,6 +212,7 @@ static bool queue_request(struct upload *u, uint16_t piece)
     if (!is_stored || count_owed(u) == TRANSFER_REQUESTS_MAX || u->requests > u->item->pieces) {
         return false;
     }
+
     u->requests++;
     u->wanted[u->wanted_count++] = piece;
     return true;
@@ -205,15 +225,18 @@ bool uploads_on_want(struct uploads *s, struct turn *turn, struct upload *u, con
     } else if ((m->number & ITEM_MESSAGE_ACKS) != 0 && u->unacked > 0) {
         on_piece_acked(s, turn, u);
     }
+
     if ((m->number & ITEM_MESSAGE_WITHHOLDS) != 0 && !u->is_dead_end && !admit_dead_end(s, turn, u)) {
-        return say_busy(turn, u->stream);
+        return refuse_as_busy(turn, u->stream);
     }
+
     for (struct reader r = reader_of(m->body); reader_left(&r) > 0;) {
         if (!queue_request(u, reader_u16(&r))) {
             turn->counters->drop_malformed++;
             return false;
         }
     }
+
     if (count_owed(u) == 0) {
         send_have(turn, u);
     }

@@ -20,7 +20,7 @@ struct upload {
     uint32_t requests, wanted_count, reading, unacked, news_size;
     uint16_t wanted[TRANSFER_REQUESTS_MAX];
     uint64_t sent_at[TRANSFER_REQUESTS_MAX]; /* of the unacknowledged pieces */
-    uint64_t round_trip_us;                  /* the shortest; 0 = the offer is not acknowledged yet */
+    uint64_t round_trip_us;                  /* the shortest so far; 0 = the offer is not acknowledged yet */
     uint64_t active_at;
     uint8_t news[2 * UPLOADS_NEWS_MAX]; /* the body of the next HAVE */
 };
@@ -32,13 +32,13 @@ struct uploads {
     struct transfer_jobs reads;
 };
 
-/* False: the member was told that we are busy. */
+/* Starts an upload. Returns false after telling the member that we are busy. */
 bool uploads_open(struct uploads *s, struct turn *turn, uint32_t stream, const struct identity *member, struct inventory_item *item);
 struct upload *uploads_find(struct uploads *s, uint32_t stream);
-/* False: end the link. */
+/* Returns false if the caller must end the link. */
 bool uploads_on_want(struct uploads *s, struct turn *turn, struct upload *u, const struct item_message *m);
 void uploads_close(struct uploads *s, struct turn *turn, struct upload *u); /* its link may have ended already */
-/* No bytes: the host could not read the piece. */
+/* Sends a piece that the host has read. Empty bytes mean that the host could not read it. */
 void uploads_on_read(struct uploads *s, struct turn *turn, const struct transfer_job *job, struct hearsay_bytes bytes);
 void uploads_on_stored(struct uploads *s, struct turn *turn, const struct inventory_item *item, uint32_t piece);
 /* Starts as many reads as the window allows. */
