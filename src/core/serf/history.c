@@ -33,6 +33,11 @@ bool history_has_expired(const struct history *h, const struct turn *turn, int64
     return history_host_time(turn, 0) - sent_at >= history_entry_lifetime_us(h, turn);
 }
 
+int64_t history_needed_from(const struct history *h)
+{
+    return h->needed_from[0] < h->needed_from[1] ? h->needed_from[0] : h->needed_from[1];
+}
+
 void history_init(struct history *h, enum history_kind kind, struct sketch *sketch)
 {
     *h = (struct history){.kind = kind, .sketch = sketch, .timer = {.kind = TIMER_HISTORY, .number = kind}};

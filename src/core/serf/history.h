@@ -69,7 +69,7 @@ struct history {
     size_t bytes;
     struct event_start start;
     uint64_t skipped_at;                 /* host time when we last passed numbers whose events we have not seen; 0 = never */
-    int64_t needed_from[2], reviewed_at; /* host times: the last two results of history_review, and when it ran */
+    int64_t needed_from[2], reviewed_at; /* host times: the last two results of history_expiry_review, and when it ran */
     struct timer timer;                  /* number: kind */
 };
 
@@ -134,14 +134,14 @@ uint32_t history_age_ms(const struct turn *turn, int64_t at);
 bool history_has_expired(const struct history *h, const struct turn *turn, int64_t sent_at);
 /* Returns the age beyond which no message of this sender concerns us; UINT32_MAX if all do. */
 uint32_t history_horizon_ms(const struct history *h, const struct turn *turn, const struct history_sender *s);
-/* Events are kept for a minute, and beyond that only while a member is away. Call history_review whenever this returns true. */
-bool history_wants_review(const struct history *h, const struct turn *turn);
+/* Events are kept for a minute, and beyond that only while a member is away. Call history_expiry_review whenever this returns true. */
+bool history_expiry_wants_review(const struct history *h, const struct turn *turn);
 /* Decides which events are still needed. away_ms: the longest time for which a member has been away; UINT32_MAX = unknown. */
-void history_review(struct history *h, const struct turn *turn, uint32_t away_ms);
+void history_expiry_review(struct history *h, const struct turn *turn, uint32_t away_ms);
 /* Events that were sent before this host time are not needed any more. */
 int64_t history_needed_from(const struct history *h);
 /* Forgets what is too old, and sets the timer for that and for the next search. */
-void history_tidy(struct history *h, struct turn *turn);
+void history_expiry_tidy(struct history *h, struct turn *turn);
 /* Makes the timer fire by this instant. */
 void history_wake(struct history *h, struct turn *turn, uint64_t at);
 

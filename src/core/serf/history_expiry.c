@@ -8,21 +8,16 @@
 
 #define AGES_DIFFER_US 10000000
 
-bool history_wants_review(const struct history *h, const struct turn *turn)
+bool history_expiry_wants_review(const struct history *h, const struct turn *turn)
 {
     return h->kind != HISTORY_NOTICES && h->oldest != NULL && history_host_time(turn, 0) - h->reviewed_at >= HISTORY_REVIEW_US;
 }
 
-void history_review(struct history *h, const struct turn *turn, uint32_t away_ms)
+void history_expiry_review(struct history *h, const struct turn *turn, uint32_t away_ms)
 {
     h->reviewed_at = history_host_time(turn, 0);
     h->needed_from[1] = h->needed_from[0];
     h->needed_from[0] = history_host_time(turn, away_ms) - HISTORY_MINUTE_US; /* the member was away before anybody noticed */
-}
-
-int64_t history_needed_from(const struct history *h)
-{
-    return h->needed_from[0] < h->needed_from[1] ? h->needed_from[0] : h->needed_from[1];
 }
 
 static bool is_expired(const struct history *h, const struct turn *turn, const struct history_entry *e)
@@ -69,7 +64,7 @@ static void forget_sender(struct history *h, struct turn *turn, struct history_s
     memory_free(turn->memory, s);
 }
 
-void history_tidy(struct history *h, struct turn *turn)
+void history_expiry_tidy(struct history *h, struct turn *turn)
 {
     int64_t now = history_host_time(turn, 0), until = forgotten_until(h, now);
     uint32_t kept = 0;
