@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Routes an ack by the purpose that ping_table.h has noted for its sequence number.
+ * Routes an ack by the purpose that ping_table.h has noted for its sequence number. Many parts of the detector send pings, and each
+ * needs only its own acks.
  */
 #include "core/detector/acks.h"
 
@@ -121,8 +122,9 @@ static bool is_from_target(struct arrival *a, const struct ping *ping, uint32_t 
 
     /* An ack from another address shows an alias of the member, unless we have asked relays too. */
     const struct probe_flight *probe = probe_find(&d->probe, sequence);
-    bool is_only_asked = ping->purpose == PING_ABILITIES || (probe != NULL && probe->evidence.probe.indirect == HEARSAY_PATH_NOT_TRIED);
-    if (!is_only_asked || !aliases_on_ack(d, a->turn, ping->slot, a->from)) {
+    bool is_direct_probe = probe != NULL && probe->evidence.probe.indirect == HEARSAY_PATH_NOT_TRIED;
+    bool is_direct_only = ping->purpose == PING_ABILITIES || is_direct_probe;
+    if (!is_direct_only || !aliases_on_ack(d, a->turn, ping->slot, a->from)) {
         return false;
     }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See aliases.h.
+ * Learns and resolves aliases, so that the node recognises a member behind NAT or on a host with several addresses. Each alias is stored
+ * with the member's path (paths.h).
  */
 #include "core/detector/aliases.h"
 
@@ -20,7 +21,11 @@ struct hearsay_address aliases_resolve(const struct detector *d, const struct he
 
 void aliases_on_claim(struct detector *d, struct turn *turn, uint32_t slot)
 {
-    if (features_repair(turn->options) && members_is_other_living(d->members, slot, NULL) && d->alias_pings++ < ALIAS_PINGS_PER_ROUND) {
+    if (!features_repair(turn->options) || !members_is_other_living(d->members, slot, NULL)) {
+        return;
+    }
+
+    if (d->alias_pings++ < ALIAS_PINGS_PER_ROUND) {
         (void)ping_table_send(d, turn, PING_ABILITIES, slot, 0);
     }
 }
@@ -38,12 +43,18 @@ static bool is_advertised(const struct members *m, const struct hearsay_address 
 bool aliases_on_ack(struct detector *d, struct turn *turn, uint32_t slot, const struct hearsay_address *from)
 {
     bool may_learn = features_repair(turn->options) && members_is_other_living(d->members, slot, NULL) && !is_advertised(d->members, from);
-    struct path *path = may_learn ? paths_add(&d->paths, turn, slot) : NULL;
-    if (path != NULL) {
-        path->alias = *from;
-        d->has_aliases = true;
+    if (!may_learn) {
+        return false;
     }
-    return path != NULL;
+
+    struct path *path = paths_add(&d->paths, turn, slot);
+    if (path == NULL) {
+        return false;
+    }
+
+    path->alias = *from;
+    d->has_aliases = true;
+    return true;
 }
 
 void aliases_on_change(struct detector *d, uint32_t slot)

@@ -11,13 +11,13 @@
 
 struct detector;
 
-/* The advertised address of the member whose alias this is; else the address itself. */
+/* Returns the advertised address of the member that has this alias. Any other address comes back unchanged. */
 struct hearsay_address aliases_resolve(const struct detector *d, const struct hearsay_address *from);
-/* A ping from there claims to come from this member. The member is asked, and its ack shows where it speaks from. */
+/* A ping from an unknown address names this member as its sender. We ping the member, since its ack shows its real source address. */
 void aliases_on_claim(struct detector *d, struct turn *turn, uint32_t slot);
-/* The member's own ack came from there. True if that is its alias now. */
+/* The member's own ack came from this address. Returns true if the address is now its alias. */
 bool aliases_on_ack(struct detector *d, struct turn *turn, uint32_t slot, const struct hearsay_address *from);
-/* The member has come, moved or gone. It loses its alias, and its address is nobody's alias. */
+/* The member has joined, moved or died. It loses its alias, and so does any member whose alias is this member's address. */
 void aliases_on_change(struct detector *d, uint32_t slot);
 
 #endif

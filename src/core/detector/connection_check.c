@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * See connection_check.h. A look is one connection and one ping. Whoever is asked by others, or hears that a member is dead, needs one
- * look; who found out by itself looks again after the restart grace, and then asks those who watch the member too.
+ * Runs the connection checks, which confirm a crash long before a suspicion would time out. An attempt is one connection and one ping. A
+ * witness needs one attempt, and so does a node that hears of the death from others. The node that noticed the crash itself makes
+ * another attempt after the restart grace, and then asks the member's other watchers.
  */
 #include "core/detector/connection_check.h"
 
@@ -11,30 +12,33 @@
 #include "core/detector/watch_ring.h"
 #include "core/detector/detector.h"
 
-#define TRIES_MAX 8 /* to find witnesses: packets get lost, and so do members */
-#define LOOKS_MAX 3 /* without any answer: news comes only once. Among several failures we spare that cost */
+#define TRIES_MAX 8 /* to find witnesses, since packets get lost and witnesses fail too */
+/* Attempts that get no answer at all. We repeat them because the news of a death comes only once, but not while several checks run. */
+#define SILENT_ATTEMPTS_MAX 3
 
 enum check_stage {
     NEW,
-    LOOKING, /* the connection is neither accepted nor refused yet */
-    REFUSED, /* … it was refused; perhaps the ping is answered yet */
-    WAITING, /* gone; somebody may start it again */
-    ASKING,  /* gone still; are others refused too? */
-    CERTAIN, /* enough are, or somebody declared it dead */
-    KNOWN,   /* gone, as far as we can tell; nobody but others wanted to know */
-    FINE     /* it lives: what others say against it is not looked into again so soon */
+    CONNECTING, /* the connection is neither accepted nor refused yet */
+    REFUSED,    /* the connection was refused, but the ack may still come */
+    WAITING,    /* the process has ended, and the restart grace runs */
+    ASKING,     /* the process is still gone, and we wait for the witnesses */
+    CERTAIN,    /* enough witnesses were refused; the rest may still object */
+    KNOWN,      /* the process seems gone, but we checked only on behalf of others */
+    FINE        /* the process lives, so we ignore claims against it for a while */
 };
 
 struct connection_check {
     struct connection_check *next;
-    struct timer timer; /* number: the sequence of the latest look */
+    struct timer timer; /* number: the sequence of the latest attempt */
     enum check_stage stage;
     uint32_t slot, stream;
-    bool is_ours, is_claimed;
+    bool is_ours;    /* this node noticed the crash itself */
+    bool is_claimed; /* another member has declared the death */
     uint8_t tries;
     uint64_t began_at, grace_until;
-    uint32_t question;                                                     /* sequence that witnesses answer */
-    uint32_t asked[RING_MOST], asked_count, answered_count, refused_count; /* who answered stands first, and of these the refused */
+    uint32_t question; /* the sequence that witnesses answer */
+    /* The witnesses, in this order: those that were refused, the others that answered, and the silent ones. */
+    uint32_t asked[RING_MOST], asked_count, answered_count, refused_count;
     struct {
         struct hearsay_address address;
         uint32_t sequence;
@@ -63,7 +67,7 @@ static struct connection_check *find(const struct connection_checks *s, uint32_t
     return c;
 }
 
-static struct connection_check *find_look(const struct connection_checks *s, uint32_t stream)
+static struct connection_check *find_by_stream(const struct connection_checks *s, uint32_t stream)
 {
     struct connection_check *c = s->first;
     while (c != NULL && c->stream != stream) {
@@ -92,9 +96,11 @@ static struct connection_check *add(struct connection_checks *s, struct turn *tu
     if (c == NULL) {
         return NULL;
     }
+
     c->timer.kind = TIMER_WATCH;
     c->slot = slot;
     c->began_at = turn->now;
+
     c->next = s->first;
     s->first = c;
     s->count++;
@@ -112,10 +118,12 @@ void connection_check_note(struct connection_checks *s, struct turn *turn, uint3
         if (grown == NULL) {
             return;
         }
+
         memset(grown + s->reached_size, 0, size - s->reached_size);
         s->reached = grown;
         s->reached_size = size;
     }
+
     unsigned shift = slot % 4 * 2;
     s->reached[slot / 4] = (uint8_t)((s->reached[slot / 4] & ~(3u << shift)) | bits << shift);
 }
@@ -125,25 +133,27 @@ unsigned connection_check_noted(const struct connection_checks *s, uint32_t slot
     return slot / 4 < s->reached_size ? s->reached[slot / 4] >> slot % 4 * 2 & 3u : 0;
 }
 
-static bool has_weight(const struct connection_checks *s, uint32_t slot)
+static bool was_reached(const struct connection_checks *s, uint32_t slot)
 {
     return (connection_check_noted(s, slot) & CHECK_REACHED) != 0;
 }
 
-/* What our being refused says to others. */
+/* Returns what we tell an asker after the member has refused us. */
 static uint32_t statement(const struct connection_checks *s, uint32_t slot)
 {
-    return has_weight(s, slot) ? WATCH_SAYS_REFUSED : WATCH_CANNOT_SAY;
+    return was_reached(s, slot) ? WATCH_SAYS_REFUSED : WATCH_CANNOT_SAY;
 }
 
-/* ---- one look -------------------------------------------------------------------------------------------------------------------- */
+/* ---- one attempt ---- */
 
-static void look(struct connection_checks *s, struct turn *turn, struct connection_check *c)
+static void start_attempt(struct connection_checks *s, struct turn *turn, struct connection_check *c)
 {
-    c->stage = LOOKING;
+    c->stage = CONNECTING;
     c->timer.number = ping_table_send(s->detector, turn, PING_CHECK, c->slot, 0);
     timers_set(turn->timers, &c->timer, turn->now + round_trips_timeout_us(s->detector, turn, c->slot));
-    c->stream = s->detector->connect(s->detector, turn, c->slot, turn->options->probe_timeout_ms); /* 0: then the time runs out */
+
+    /* If no connection can be opened, the stream is 0 and the timer ends the attempt. */
+    c->stream = s->detector->connect(s->detector, turn, c->slot, turn->options->probe_timeout_ms);
 }
 
 static void tell(struct turn *turn, const struct hearsay_address *to, uint32_t sequence, uint32_t what)
@@ -173,14 +183,16 @@ static void on_fine(struct turn *turn, struct connection_check *c)
 
 /* ---- the verdict ------------------------------------------------------------------------------------------------------------------- */
 
-/* Go members pass news on with their ticks only, so as many of them as possible hear it from us. */
+/* Counts the members that run memberlist or Serf. They gossip only on their ticks, so we tell as many as possible of a death directly. */
 static uint32_t count_go(const struct members *m)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < m->listed; i++) {
         members_fetch_listed(m, i);
         const struct member *member = members_at(m, m->list[i]);
-        count += m->list[i] != m->self && member->state == MESSAGE_STATE_ALIVE && abilities_is_go(member);
+        if (m->list[i] != m->self && member->state == MESSAGE_STATE_ALIVE && abilities_is_go(member)) {
+            count++;
+        }
     }
     return count;
 }
@@ -195,22 +207,26 @@ static void declare_dead(struct connection_checks *s, struct turn *turn, const s
                                                .nacks = (uint8_t)c->refused_count,
                                                .waited_ms = (uint32_t)((turn->now - c->began_at) / 1000)}};
     struct claim_source source = {.reason = HEARSAY_BECAUSE_GONE, .evidence = &evidence, .is_proven = true, .copies = count_go(m)};
+
     char name[HEARSAY_NAME_MAX];
     struct hearsay_bytes known = pool_name(member->identity);
     bytes_copy(name, known.data, known.size);
     struct message_accusation claim = {
         .incarnation = member->incarnation, .node = bytes_of(name, known.size), .from = pool_name(members_at(m, m->self)->identity)};
+
     connection_check_end(s, turn, c->slot);
     claims_dead(s->detector->membership, turn, &claim, &source);
 }
 
-/* Of so many must each be refused: in a small cluster there are not more. */
-static uint32_t needed(const struct connection_checks *s, const struct turn *turn, uint32_t slot)
+/* Returns how many members must be refused: this node and its witnesses, or all other living members if those are fewer. */
+static uint32_t refusals_needed(const struct connection_checks *s, const struct turn *turn, uint32_t slot)
 {
     const struct members *m = s->detector->members;
     uint32_t living = 0;
     for (uint32_t i = 0; i < m->listed && living <= turn->options->watch_witnesses; i++) {
-        living += m->list[i] != slot && members_is_living(m, m->list[i]);
+        if (m->list[i] != slot && members_is_living(m, m->list[i])) {
+            living++;
+        }
     }
     return living;
 }
@@ -220,9 +236,11 @@ static void ask_witnesses(struct connection_checks *s, struct turn *turn, struct
     struct members *m = s->detector->members;
     const struct identity *target = members_at(m, c->slot)->identity, *self = members_at(m, m->self)->identity;
     uint32_t slots[RING_MOST], count = watch_ring_watchers(m, c->slot, connection_check_watchers(turn) + 1, slots);
+
     c->stage = ASKING;
     c->question = ping_table_add(&s->detector->pings, turn, PING_WITNESSES, c->slot);
     c->asked_count = c->answered_count = c->refused_count = 0;
+
     for (uint32_t i = 0; i < count && c->asked_count < connection_check_watchers(turn); i++) {
         uint8_t bytes[1280];
         struct writer w = writer_of(bytes, sizeof bytes);
@@ -236,26 +254,31 @@ static void ask_witnesses(struct connection_checks *s, struct turn *turn, struct
         if (slots[i] == m->self) {
             continue;
         }
+
         message_encode(&w, &question);
         for (int copies = conditions_hold(turn, WHEN_LOSSY) ? 2 : 1; copies > 0; copies--) {
             packing_send(turn, &members_at(m, slots[i])->identity->address, writer_bytes(&w), false);
         }
         c->asked[c->asked_count++] = slots[i];
     }
+
     timers_set(turn->timers, &c->timer,
                turn->now + turn_ms(turn->options->probe_timeout_ms) + 2 * round_trips_far_us(s->detector, turn, MEMBERS_NONE));
 }
 
-/* Refused, and no answer to the ping. */
+/* The member has refused the connection and has not answered the ping. */
 static void on_gone(struct connection_checks *s, struct turn *turn, struct connection_check *c)
 {
     tell_askers(turn, c, statement(s, c->slot));
     if (c->is_ours && members_at(s->detector->members, c->slot)->can_watch) { /* a closed connection began the check */
         isolation_on_process_end(&s->detector->isolation, turn);
     }
-    if (c->is_claimed || (c->is_ours && turn->now >= c->grace_until && has_weight(s, c->slot) && needed(s, turn, c->slot) <= 1)) {
+
+    bool is_grace_over = turn->now >= c->grace_until;
+    bool needs_no_witness = c->is_ours && is_grace_over && was_reached(s, c->slot) && refusals_needed(s, turn, c->slot) <= 1;
+    if (c->is_claimed || needs_no_witness) {
         declare_dead(s, turn, c);
-    } else if (c->is_ours && turn->now < c->grace_until) {
+    } else if (c->is_ours && !is_grace_over) {
         c->stage = WAITING;
         timers_set(turn->timers, &c->timer, c->grace_until);
     } else if (c->is_ours) {
@@ -273,7 +296,8 @@ static void swap(uint32_t *slots, uint32_t a, uint32_t b)
     slots[b] = kept;
 }
 
-/* When enough are refused, the others still get the time of an answer: one of them may be accepted. */
+/* Takes the answer of a witness. Once enough were refused, the rest get watch_answer_ms to answer, since one of them may reach the
+ * member. */
 static void on_witness(struct connection_checks *s, struct turn *turn, struct connection_check *c, bool is_refused,
                        const struct hearsay_address *from)
 {
@@ -281,15 +305,18 @@ static void on_witness(struct connection_checks *s, struct turn *turn, struct co
     while (at < c->asked_count && !address_same_place(members_address(s->detector->members, c->asked[at]), from)) {
         at++;
     }
+
     if (at == c->asked_count) {
-        return; /* nobody whom we asked, or it answered before */
+        return; /* we did not ask this sender, or it has answered before */
     }
+
     swap(c->asked, at, c->answered_count);
     if (is_refused) {
         swap(c->asked, c->answered_count, c->refused_count++);
     }
     c->answered_count++;
-    if (c->refused_count + has_weight(s, c->slot) < needed(s, turn, c->slot)) {
+
+    if (c->refused_count + was_reached(s, c->slot) < refusals_needed(s, turn, c->slot)) {
         return;
     }
     if (c->answered_count == c->asked_count) {
@@ -300,15 +327,15 @@ static void on_witness(struct connection_checks *s, struct turn *turn, struct co
     }
 }
 
-/* ---- what begins it ---------------------------------------------------------------------------------------------------------------- */
+/* ---- what starts a check ---- */
 
-/* We were refused just now. */
+/* Has the latest attempt just shown that the process is gone? */
 static bool is_gone(const struct connection_check *c)
 {
     return c->stage == ASKING || c->stage == CERTAIN || c->stage == KNOWN;
 }
 
-/* Worth a look: it counts as a living member. */
+/* Only other living members are checked, and a node that leaves checks nobody. */
 static bool may_check(const struct connection_checks *s, uint32_t slot)
 {
     const struct members *m = s->detector->members;
@@ -320,24 +347,32 @@ void connection_check_reach(struct connection_checks *s, struct turn *turn, uint
     struct connection_check *c = find(s, slot) == NULL ? add(s, turn, slot) : NULL;
     connection_check_note(s, turn, slot, CHECK_TRIED);
     if (c != NULL) {
-        look(s, turn, c);
+        start_attempt(s, turn, c);
     }
 }
 
 void connection_check_begin(struct connection_checks *s, struct turn *turn, uint32_t slot, uint32_t grace_ms)
 {
     struct connection_check *c = find(s, slot);
-    if (!may_check(s, slot) || s->is_held(s->context, slot) || (c != NULL && (c->is_ours || c->stage == FINE))) {
+    if (!may_check(s, slot) || s->is_held(s->context, slot)) {
         return;
     }
-    c = c == NULL ? add(s, turn, slot) : c;
-    if (c != NULL) {
-        c->is_ours = true;
-        c->began_at = turn->now;
-        c->grace_until = turn->now + turn_ms(grace_ms);
-        if (c->stage == NEW || c->stage == KNOWN) {
-            look(s, turn, c);
-        }
+    if (c != NULL && (c->is_ours || c->stage == FINE)) {
+        return;
+    }
+
+    if (c == NULL) {
+        c = add(s, turn, slot);
+    }
+    if (c == NULL) {
+        return;
+    }
+
+    c->is_ours = true;
+    c->began_at = turn->now;
+    c->grace_until = turn->now + turn_ms(grace_ms);
+    if (c->stage == NEW || c->stage == KNOWN) {
+        start_attempt(s, turn, c);
     }
 }
 
@@ -347,15 +382,19 @@ void connection_check_claim(struct connection_checks *s, struct turn *turn, uint
     if (!may_check(s, slot) || s->is_held(s->context, slot) || (c != NULL && c->stage == FINE)) {
         return;
     }
-    c = c == NULL ? add(s, turn, slot) : c;
+
+    if (c == NULL) {
+        c = add(s, turn, slot);
+    }
     if (c == NULL) {
         return;
     }
+
     c->is_claimed = true;
     if (is_gone(c)) {
         s->has_verdict = true;
     } else if (c->stage == NEW || c->stage == WAITING) {
-        look(s, turn, c);
+        start_attempt(s, turn, c);
     }
 }
 
@@ -381,62 +420,76 @@ void connection_check_answer(struct connection_checks *s, struct turn *turn, uin
         tell(turn, asker, sequence, 0);
         return;
     }
+
     if (c != NULL && is_gone(c)) {
         tell(turn, asker, sequence, statement(s, slot));
         return;
     }
-    c = c == NULL && may_check(s, slot) ? add(s, turn, slot) : c;
+
+    if (c == NULL && may_check(s, slot)) {
+        c = add(s, turn, slot);
+    }
     if (c == NULL || c->asker_count == CHECK_ASKERS_MAX) {
         return;
     }
+
     c->askers[c->asker_count].address = *asker;
     c->askers[c->asker_count++].sequence = sequence;
-    if (c->stage != LOOKING && c->stage != REFUSED) {
-        look(s, turn, c);
+    if (c->stage != CONNECTING && c->stage != REFUSED) {
+        start_attempt(s, turn, c);
     }
 }
 
-/* ---- what comes of it ---------------------------------------------------------------------------------------------------------------- */
+/* ---- outcomes ---- */
 
 void connection_check_on_connected(struct connection_checks *s, struct turn *turn, uint32_t stream)
 {
-    struct connection_check *c = find_look(s, stream);
-    if (c != NULL) {
-        connection_check_note(s, turn, c->slot, CHECK_TRIED | CHECK_REACHED);
+    struct connection_check *c = find_by_stream(s, stream);
+    if (c == NULL) {
+        return;
     }
-    if (c != NULL && c->stage == LOOKING) { /* else the answer to the ping was here before */
+
+    connection_check_note(s, turn, c->slot, CHECK_TRIED | CHECK_REACHED);
+    if (c->stage == CONNECTING) { /* otherwise the ack came first */
         on_fine(turn, c);
     }
 }
 
-/* Accepted, and then closed without a word: a process that ends closes its connections one by one, the listening one among them. */
+/* The member accepted the connection and closed it without an answer. An ending process closes its sockets one by one, so its listener
+ * may just have been open still. We try again. */
 void connection_check_on_closed(struct connection_checks *s, struct turn *turn, uint32_t stream)
 {
-    struct connection_check *c = find_look(s, stream);
+    struct connection_check *c = find_by_stream(s, stream);
     if (c != NULL && c->stage == FINE && c->is_ours && ++c->tries < TRIES_MAX) {
-        look(s, turn, c);
+        start_attempt(s, turn, c);
     }
 }
 
 void connection_check_on_refused(struct connection_checks *s, struct turn *turn, uint32_t stream)
 {
-    struct connection_check *c = find_look(s, stream);
-    if (c != NULL && c->stage == LOOKING) {
+    struct connection_check *c = find_by_stream(s, stream);
+    if (c != NULL && c->stage == CONNECTING) {
         c->stage = REFUSED;
         timers_set(turn->timers, &c->timer, turn->now + turn_ms(turn->options->watch_answer_ms));
     }
+}
+
+static bool awaits_sequence(const struct connection_check *c, uint32_t sequence)
+{
+    return c->timer.number == sequence || (c->question == sequence && sequence != 0);
 }
 
 bool connection_check_on_ack(struct connection_checks *s, struct turn *turn, const struct message_ack *ack,
                              const struct hearsay_address *from)
 {
     struct connection_check *c = s->first;
-    while (c != NULL && c->timer.number != ack->sequence && (c->question != ack->sequence || ack->sequence == 0)) {
+    while (c != NULL && !awaits_sequence(c, ack->sequence)) {
         c = c->next;
     }
     if (c == NULL) {
         return false;
     }
+
     bool is_statement = (ack->abilities & (WATCH_SAYS_REFUSED | WATCH_CANNOT_SAY)) != 0;
     if (!is_statement && c->stage != FINE) {
         on_fine(turn, c);
@@ -444,6 +497,20 @@ bool connection_check_on_ack(struct connection_checks *s, struct turn *turn, con
         on_witness(s, turn, c, (ack->abilities & WATCH_SAYS_REFUSED) != 0, from);
     }
     return true;
+}
+
+/* Decides whether another attempt follows a timeout, and counts it against the limit of its stage. */
+static bool take_retry(const struct connection_checks *s, struct connection_check *c)
+{
+    if (c->stage == WAITING) {
+        return true;
+    }
+    if (c->stage == ASKING) {
+        return ++c->tries < TRIES_MAX;
+    }
+
+    bool may_end_in_verdict = c->is_ours || c->is_claimed;
+    return c->stage == CONNECTING && may_end_in_verdict && s->count == 1 && ++c->tries < SILENT_ATTEMPTS_MAX;
 }
 
 void connection_check_on_timer(struct connection_checks *s, struct turn *turn, uint32_t number)
@@ -455,14 +522,14 @@ void connection_check_on_timer(struct connection_checks *s, struct turn *turn, u
     if (c == NULL) {
         return;
     }
+
     if (c->stage == REFUSED) {
         on_gone(s, turn, c);
     } else if (c->stage == CERTAIN) {
         declare_dead(s, turn, c);
-    } else if (c->stage == WAITING || (c->stage == ASKING && ++c->tries < TRIES_MAX) ||
-               (c->stage == LOOKING && (c->is_ours || c->is_claimed) && s->count == 1 && ++c->tries < LOOKS_MAX)) {
-        look(s, turn, c);
+    } else if (take_retry(s, c)) {
+        start_attempt(s, turn, c);
     } else {
-        connection_check_end(s, turn, c->slot); /* no answer at all says nothing: that is for the suspicion timer to judge */
+        connection_check_end(s, turn, c->slot); /* silence proves nothing, so the suspicion timer decides */
     }
 }

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * The connection check: is the process of a member gone, or only slow? The machine of a process that is gone refuses new connections at
- * once; that of one which is stopped, starved or busy accepts them. So we connect, and send a ping beside it. Refused, and no answer to the
- * ping: gone, as far as we can tell. A firewall may refuse us alone, so other members must be refused as well; one that is accepted or
- * answered ends the check. Before the death is declared the check is repeated after the restart grace, in case somebody starts the process
- * again.
+ * The connection check tells a process that has ended from one that is only slow. If the process has ended, its kernel refuses new
+ * connections at once. If it is stopped, starved or busy, the kernel accepts them. So the node connects and sends a ping at the same
+ * time. A refusal without an ack suggests that the process has ended.
+ *
+ * A firewall may refuse this node alone, so other members, the witnesses, must be refused too. One accepted connection or one ack ends
+ * the check. Somebody may restart the process, so the node repeats the check after the restart grace, before it declares the death.
  *
  * J. Leners et al., "Detecting failures in distributed systems with the Falcon spy network" (SOSP 2011): ask the layer below.
  */
@@ -14,10 +15,10 @@
 #include "core/membership/claims.h"
 #include "core/spread/links.h"
 
-#define CHECKS_MAX 64 /* at once; more are left to the suspicion timers */
+#define CHECKS_MAX 64 /* at a time; the suspicion timers handle further members */
 #define CHECK_ASKERS_MAX 8
 
-/* How many watch each member: those who must be refused, and one more, since one may be gone too. */
+/* The number of members that watch each member: all that must be refused, and one spare, since a watcher may have failed too. */
 static inline uint32_t connection_check_watchers(const struct turn *turn)
 {
     return turn->options->watch_witnesses + 2;
@@ -30,41 +31,42 @@ struct connection_checks {
     struct detector *detector;
     struct connection_check *first;
     uint32_t count;
-    bool has_verdict;
+    bool has_verdict; /* connection_checks_flush has a death to declare */
     uint8_t *reached; /* two bits by slot: CHECK_TRIED, CHECK_REACHED */
     uint32_t reached_size;
-    bool (*is_held)(void *context, uint32_t slot); /* does an open connection say that its process lives? */
+    bool (*is_held)(void *context, uint32_t slot); /* does an open connection show that the member's process lives? */
     void *context;
 };
 
 void connection_checks_deinit(struct connection_checks *s, struct turn *turn);
 
-/* Its process may be gone: find out. grace_ms: how long it has to come back. */
+/* Starts a check, because this node has a sign that the member's process has ended. The process has grace_ms to come back. */
 void connection_check_begin(struct connection_checks *s, struct turn *turn, uint32_t slot, uint32_t grace_ms);
-/* Somebody else declared it dead: our own refusal is enough to believe it. */
+/* Another member has declared this one dead. One refused connection is then enough for us to believe it. */
 void connection_check_claim(struct connection_checks *s, struct turn *turn, uint32_t slot);
-/* The member that asks wants to know whether we are refused too. */
+/* Acts as a witness: tells the asker whether the member refuses our connection too. */
 void connection_check_answer(struct connection_checks *s, struct turn *turn, uint32_t slot, const struct hearsay_address *asker,
                              uint32_t sequence);
-/* It is not a living member any more, or another one. */
+/* Drops the check, because the member has died or another process has taken its place. */
 void connection_check_end(struct connection_checks *s, struct turn *turn, uint32_t slot);
 
-/* What became of a connection. */
+/* These report the outcome of a connection. */
 void connection_check_on_connected(struct connection_checks *s, struct turn *turn, uint32_t stream);
 void connection_check_on_closed(struct connection_checks *s, struct turn *turn, uint32_t stream);
 void connection_check_on_refused(struct connection_checks *s, struct turn *turn, uint32_t stream);
-/* An answer: to our ping, or of a witness. False: it is not one of ours. */
+/* Takes an ack from the checked member or from a witness. Returns false if no check waits for it. */
 bool connection_check_on_ack(struct connection_checks *s, struct turn *turn, const struct message_ack *ack,
                              const struct hearsay_address *from);
-/* Declares those dead of whom a claim came when we were refused already: not while the claim is still being judged. */
+/* Declares the members dead whose death was claimed after they had refused us. This must wait until claims.c has finished with the
+ * claim. */
 void connection_checks_flush(struct connection_checks *s, struct turn *turn);
 void connection_check_on_timer(struct connection_checks *s, struct turn *turn, uint32_t number);
 
-/* A refusal means something only where a connection once succeeded: there may be a firewall that never let us through. */
+/* A refusal counts only if a connection to the member has succeeded before, because a firewall may always have blocked us. */
 enum { CHECK_TRIED = 1, CHECK_REACHED = 2 };
 void connection_check_note(struct connection_checks *s, struct turn *turn, uint32_t slot, unsigned bits);
 unsigned connection_check_noted(const struct connection_checks *s, uint32_t slot);
-/* Connects once, to know. */
+/* Connects once, to learn whether this node can reach the member's port. */
 void connection_check_reach(struct connection_checks *s, struct turn *turn, uint32_t slot);
 
 #endif

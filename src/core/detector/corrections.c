@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See corrections.h.
+ * Replaces a probe interval or a probe timeout that leaves members no time to answer, since the node would then suspect healthy members.
  */
 #include "core/detector/corrections.h"
 
@@ -21,6 +21,7 @@ void corrections_apply(struct corrections *c, struct hearsay_options *o)
     } else if (o->probe_interval_ms < PROBE_INTERVAL_LEAST_MS) {
         correct(c, "probe_interval_ms", &o->probe_interval_ms, PROBE_INTERVAL_LEAST_MS, "at least 10, so that members have time to answer");
     }
+
     if (o->probe_timeout_ms < PROBE_TIMEOUT_LEAST_MS) {
         correct(c, "probe_timeout_ms", &o->probe_timeout_ms, PROBE_TIMEOUT_LEAST_MS, "at least 5, so that members have time to answer");
     } else if (o->probe_interval_ms > 0 && (uint64_t)o->probe_timeout_ms * 10 > (uint64_t)o->probe_interval_ms * 9) {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Self-isolation: is it the others who are silent, or is it us? Whenever silence is about to count against a member, a few others are
- * pinged as well (the controls). Only if some of them answer does the silence say anything about the member. A node that hears from almost
- * nobody is isolated: it accuses nobody and keeps its verdicts back, but not for ever, because all others may really be gone.
+ * Self-isolation tells whether the other members are silent or this node is cut off. Before silence counts against a member, the node
+ * pings a few others, the controls. The silence counts only if enough controls answer. A node that hears almost nobody is isolated: it
+ * accuses nobody and holds its verdicts back. The hold has a limit, because all others may really have failed.
  */
 #ifndef HEARSAY_DETECTOR_ISOLATION_H
 #define HEARSAY_DETECTOR_ISOLATION_H
@@ -18,17 +18,17 @@ struct controls {
     uint32_t first_sequence;
     uint16_t answered, refused; /* a bit for each control */
     uint8_t count;
-    bool is_brief; /* they are a few unsuspected members */
+    bool is_brief; /* the round pings only a few members, and no suspect */
 };
 
 struct isolation {
     enum own_link link;
     struct controls controls; /* the last round */
     bool was_unanswered;      /* the last round that missed had no answer at all */
-    uint64_t heard_at;        /* when the last round began that enough answered */
+    uint64_t heard_at;        /* the start of the last round that got enough answers */
     uint64_t began_at;        /* of the present isolation */
-    uint64_t ended_at;        /* of the last one; a member that was pinged before may never have heard it */
-    uint64_t ending_until;    /* processes are ending: controls are dialled too, and a refusal is an answer */
+    uint64_t ended_at;        /* of the last isolation; a ping sent before then may never have arrived */
+    uint64_t ending_until;    /* processes are ending: until then we also dial controls, and a refusal is an answer */
 };
 
 static inline bool isolation_holds(const struct isolation *isolation)
@@ -42,11 +42,12 @@ static inline uint64_t isolation_last_at(const struct isolation *isolation, cons
     return isolation_holds(isolation) ? turn->now : isolation->ended_at;
 }
 
-/* Pings some controls, unless that happened just now. except: a slot that is no control, or MEMBERS_NONE. */
+/* Pings some controls, unless the last round is still fresh. `except` is a slot to leave out, or MEMBERS_NONE. */
 void isolation_ask(struct detector *d, struct turn *turn, uint32_t except);
-/* The same with fewer pings while all is well, for a question that every member asks. If too few answer, the usual controls follow. */
+/* Does the same with fewer pings while the link is well, for occasions on which every member asks. If too few answer, a full round
+ * follows. */
 void isolation_ask_briefly(struct detector *d, struct turn *turn, uint32_t except);
-/* True when the sequence was a control's. */
+/* Returns true if the sequence belongs to a control. */
 bool isolation_on_ack(struct detector *d, struct turn *turn, uint32_t sequence);
 /* A probe round is due: counts controls that did not answer, and asks others. */
 void isolation_on_round(struct detector *d, struct turn *turn);
@@ -54,7 +55,7 @@ void isolation_on_round(struct detector *d, struct turn *turn);
 bool isolation_is_alone(const struct isolation *isolation);
 /* How many of the last controls have not answered; 0 if they were pinged just now, or longer ago than fresh_us. */
 uint32_t isolation_silent_controls(const struct isolation *isolation, const struct turn *turn, uint64_t fresh_us);
-/* A member was pinged at this time. May its silence make it a suspect, or be its end? */
+/* May the silence of a member that was pinged at this time lead to a suspicion (blame), or to its death (verdict)? */
 bool isolation_allows_blame(const struct detector *d, const struct turn *turn, uint64_t pinged_at);
 bool isolation_allows_verdict(const struct detector *d, const struct turn *turn, uint64_t pinged_at);
 /* For how long this node has been isolated; 0 = it is not. */

@@ -12,7 +12,7 @@ enum own_link {
     OWN_LINK_WELL,     /* enough controls have answered, or none was needed */
     OWN_LINK_ASKING,   /* a round of controls is under way */
     OWN_LINK_DOUBTED,  /* one round stayed unanswered, and the next is under way */
-    OWN_LINK_ISOLATED, /* two or more did */
+    OWN_LINK_ISOLATED, /* two or more rounds stayed unanswered */
     OWN_LINK_DESERTED, /* the node is isolated, and has nobody left to ask */
     OWN_LINK_RETRYING, /* it was deserted, and asks again */
     OWN_LINK_STATES
@@ -22,7 +22,7 @@ enum own_link_input {
     OWN_LINK_ON_ASKED,  /* a round of controls has begun */
     OWN_LINK_ON_NOBODY, /* a round has found nobody to ask */
     OWN_LINK_ON_HEARD,  /* enough controls have answered */
-    OWN_LINK_ON_MISSED, /* a round has ended without that */
+    OWN_LINK_ON_MISSED, /* a round has ended with too few answers */
     OWN_LINK_INPUTS
 };
 

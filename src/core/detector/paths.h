@@ -51,7 +51,7 @@ struct path *paths_find(const struct paths *p, uint32_t slot);
 struct path *paths_add(struct paths *p, struct turn *turn, uint32_t slot);
 /* The slot is free for another member. */
 void paths_forget(struct paths *p, uint32_t slot);
-/* Removes the entries that say nothing. */
+/* Removes the entries that hold no measurement. */
 void paths_sweep(struct paths *p, const struct hearsay_allocator *memory);
 
 /* Two signs in a row that only relays reach a member make a note in the flight recorder. The next direct answer makes another. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See pauses.h.
+ * Detects that the process was paused, and takes the pause out of the clock that the protocol's timers use. Otherwise every pending
+ * probe would time out at once when the process resumes.
  */
 #include "core/detector/pauses.h"
 
@@ -15,18 +16,23 @@ static void leave_out_pause(struct pauses *p, const struct membership *b, struct
     if (!turn->options->attended_time || due == UINT64_MAX || attended <= due + grace) {
         return;
     }
+
     uint64_t excess = attended - due - grace;
-    bool is_same = p->pauses_due == due && excess < grace; /* what piled up during a pause comes in before the timer that was due */
+    /* Input that piled up during a pause arrives before the overdue timer fires. It must not count as a new pause. */
+    bool is_same = p->pauses_due == due && excess < grace;
+
     p->skipped_us += excess;
     p->paused_us += excess;
     turn->counters->paused_ms = p->paused_us / 1000;
     if (is_same) {
         return;
     }
+
     p->pauses_due = due;
     turn->counters->pauses++;
     p->last_pause_ms = (uint32_t)((attended - due) / 1000);
     p->paused_until = now + PAUSE_MENTIONED_US;
+
     struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_PAUSED, .own_pause_ms = p->last_pause_ms, .own_health = b->health.score};
     recorder_note(turn->recorder, now, HEARSAY_EVENT_COUNT, members_name(&b->members, b->members.self), &cause);
 }
@@ -34,8 +40,9 @@ static void leave_out_pause(struct pauses *p, const struct membership *b, struct
 void pauses_set_time(struct pauses *p, const struct membership *b, struct turn *turn, uint64_t now)
 {
     if (now < turn->host_now) {
-        now = turn->host_now; /* a host whose clock steps back gets a standstill */
+        now = turn->host_now; /* if the host's clock steps back, our time stands still */
     }
+
     leave_out_pause(p, b, turn, now);
     turn->host_now = now;
     turn->now = now - p->skipped_us;

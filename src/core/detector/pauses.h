@@ -10,9 +10,9 @@
 
 struct pauses {
     uint64_t skipped_us;   /* host time - attended time */
-    uint64_t paused_us;    /* of that, what counters.paused_ms tells */
+    uint64_t paused_us;    /* the part of it that counters.paused_ms reports */
     uint64_t pauses_due;   /* the deadline that the last pause went past */
-    uint64_t paused_until; /* host time until which the last pause is worth mentioning */
+    uint64_t paused_until; /* until this host time, the causes of events mention the last pause */
     uint32_t last_pause_ms;
 };
 

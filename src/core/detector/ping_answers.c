@@ -12,7 +12,7 @@
 #include "core/spread/packing.h"
 #include "core/streams/list_sync.h"
 
-/* slot: of the member that asks, or MEMBERS_NONE. */
+/* Chooses where an answer goes. `slot` is the member that asks, or MEMBERS_NONE. */
 static struct hearsay_address answer_address(const struct arrival *a, const struct hearsay_address *asked, uint32_t slot)
 {
     if (asked->size == 0 || asked->port == 0 || address_same_place(asked, a->from)) {
@@ -27,8 +27,8 @@ static struct hearsay_address answer_address(const struct arrival *a, const stru
 static void hear_prober(struct arrival *a, const struct message_ping *ping)
 {
     const struct members *m = a->detector->members;
-    bool is_stranger = a->is_foreign || lifecycle_is_closed(a->turn->lifecycle);
-    a->speaker = is_stranger ? MEMBERS_NONE : members_find(m, ping->source_node);
+    bool is_non_member = a->is_foreign || lifecycle_is_closed(a->turn->lifecycle);
+    a->speaker = is_non_member ? MEMBERS_NONE : members_find(m, ping->source_node);
     a->sum = ping->sum;
     a->gone_sum = (ping->abilities & HEARSAY_COMPARES_GONE) != 0 ? ping->gone_sum | 1 : 0;
 
@@ -56,7 +56,7 @@ static void add_extensions(struct arrival *a, const struct message_ping *ping, b
         list_sync_answer(d->streams, a->turn, ping, ack);
     }
 
-    /* This flag makes the prober dial us, which settles a doubt about our address. */
+    /* This flag makes the prober dial us, which shows whether our address can be reached. */
     if (d->troubles.complaints.count > 0 || (!d->troubles.is_reached && a->is_tunnelled)) {
         ack->abilities |= SURVEY_NO_TCP;
     }
@@ -80,9 +80,9 @@ static void encode_ack(struct arrival *a, const struct message_ping *ping, bool 
     message_encode(w, &ack);
 }
 
-/* A member that pings us from its own address is not gone. So it hears what we hold against it, and can refute that.
- * Differs: memberlist never tells those who left. A member that returns with its old incarnation would stay outside there. The same holds
- * for a member that we show as leaving, because a merge can bring an old goodbye with a later time than the join that followed it. */
+/* A member that pings us from its own address lives. If we list it as dead or left, we tell it so, and it can refute that. We also tell
+ * a member that we list as leaving, because a merge can bring an old leave message with a later time than the join that followed it.
+ * Differs: memberlist never tells members that left, so one that returns with its old incarnation stays outside. */
 static void tell_the_gone(struct arrival *a)
 {
     const struct members *m = a->detector->members;
@@ -95,6 +95,7 @@ static void tell_the_gone(struct arrival *a)
     if (slot == m->self || member->is_remembered) {
         return;
     }
+
     if (member->state == MESSAGE_STATE_LEFT || member->state == MESSAGE_STATE_DEAD) {
         claims_tell_own_death(a->detector->membership, a->turn, slot);
     } else if (member->status == MEMBERS_STATUS_LEAVING) {
@@ -116,12 +117,15 @@ void ping_answers_on_ping(struct arrival *a, const struct message_ping *ping, bo
         packing_send_datagram(a->turn, &to, &ack, 1, false);
         return;
     }
+
     if (a->is_accusing && detection_has_final_probe(a->turn->options)) {
         final_probe_answer(a->detector, a->turn, &to, ack);
     } else {
-        bool is_inspector = ping->source_node.size == 0 && (ping->abilities & HEARSAY_ASKS_CLOCK) != 0; /* it would use up rumours */
+        /* A tool that inspects us passes no rumours on, so copies sent to it would be wasted. */
+        bool is_inspector = ping->source_node.size == 0 && (ping->abilities & HEARSAY_ASKS_CLOCK) != 0;
         packing_send(a->turn, &to, ack, is_accepted && !is_inspector);
     }
+
     tell_the_gone(a);
 }
 

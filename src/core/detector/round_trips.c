@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See round_trips.h.
+ * Measures round trips and keeps the horizon up to date, so that the node does not suspect members that are only far away. Samples are
+ * stored with each member's path (paths.h).
  */
 #include "core/detector/round_trips.h"
 
@@ -15,7 +16,7 @@ static uint64_t with_margin(uint32_t round_trip_us)
     return (uint64_t)round_trip_us * 3 / 2;
 }
 
-/* The second opinion is the shortest of all waits. */
+/* A member is far if its ack could miss the shortest wait of the detector, which is the wait for a second opinion. */
 static bool is_far(const struct turn *turn, uint32_t round_trip_us)
 {
     return with_margin(round_trip_us) > turn_ms(detection_second_opinion_ms(turn->options));
@@ -29,7 +30,11 @@ static uint32_t longest_us(const struct path_delay *delay)
 uint64_t round_trips_far_us(const struct detector *d, const struct turn *turn, uint32_t slot)
 {
     const struct path *path = paths_find(&d->paths, slot);
-    uint32_t us = path != NULL && longest_us(&path->delay) > 0 ? longest_us(&path->delay) : d->round_trips.horizon_us;
+    uint32_t us = d->round_trips.horizon_us;
+    if (path != NULL && longest_us(&path->delay) > 0) {
+        us = longest_us(&path->delay);
+    }
+
     return is_far(turn, us) ? with_margin(us) : 0;
 }
 
@@ -58,35 +63,47 @@ static void measure_again(struct detector *d, struct turn *turn, uint32_t slot)
 void round_trips_on_suspicion(struct detector *d, struct turn *turn, uint32_t slot)
 {
     const struct path *path = paths_find(&d->paths, slot);
-    bool is_measured = path != NULL && path->delay.usual_us > 0; /* then the horizon does not stand in for it */
+    bool is_measured = path != NULL && path->delay.usual_us > 0; /* its timeout then does not follow the horizon */
     if (is_measured || (d->round_trips.extra_pings == 0 && turn->now >= d->round_trips.explains_until)) {
         measure_again(d, turn, slot);
     }
 }
 
-/* True if the sample is so unlike the earlier ones that another is needed. */
+/* Adds a sample. Returns true if it differs so much from the earlier ones that another is needed. */
 static bool take_sample(struct path_delay *delay, const struct turn *turn, uint32_t us, uint32_t expected_us)
 {
-    if (is_far(turn, us) && us > with_margin(delay->usual_us > 0 ? delay->usual_us : expected_us) && delay->outlier_us == 0) {
+    uint32_t usual_us = delay->usual_us > 0 ? delay->usual_us : expected_us;
+    if (is_far(turn, us) && us > with_margin(usual_us) && delay->outlier_us == 0) {
         delay->outlier_us = us;
         delay->outlier_until = turn->now + 2 * with_margin(us);
         return true;
     }
+
     delay->outlier_us = 0;
-    delay->usual_us = us > delay->usual_us ? us : (delay->usual_us + us) / 2;
+    if (us > delay->usual_us) {
+        delay->usual_us = us;
+    } else {
+        delay->usual_us = (delay->usual_us + us) / 2;
+    }
     return is_far(turn, delay->usual_us) && us < delay->usual_us / 2;
 }
 
 static void note_round_trip(struct detector *d, struct turn *turn, uint32_t slot, uint32_t us)
 {
     struct round_trips *r = &d->round_trips;
-    struct path *path = is_far(turn, us) || r->horizon_us > 0 ? paths_add(&d->paths, turn, slot) : paths_find(&d->paths, slot);
+    bool needs_entry = is_far(turn, us) || r->horizon_us > 0;
+    struct path *path = needs_entry ? paths_add(&d->paths, turn, slot) : paths_find(&d->paths, slot);
+
     if (is_far(turn, us) && us > r->horizon_us) {
-        r->explains_until = us > with_margin(r->horizon_us) ? turn->now + 2 * with_margin(us) : r->explains_until;
+        if (us > with_margin(r->horizon_us)) {
+            r->explains_until = turn->now + 2 * with_margin(us);
+        }
         r->horizon_us = us;
         turn->far_us = with_margin(us);
     }
-    if (path != NULL && take_sample(&path->delay, turn, us, turn->now < r->explains_until ? 0 : r->horizon_us)) {
+
+    uint32_t expected_us = turn->now < r->explains_until ? 0 : r->horizon_us;
+    if (path != NULL && take_sample(&path->delay, turn, us, expected_us)) {
         measure_again(d, turn, slot);
     }
 }
@@ -105,12 +122,14 @@ void round_trips_on_round(struct detector *d, struct turn *turn)
     struct round_trips *r = &d->round_trips;
     uint32_t farthest = MEMBERS_NONE;
     bool was_anybody_far = r->horizon_us > 0;
+
     r->extra_pings = r->horizon_us = 0;
     for (uint32_t i = 0; i < d->paths.count; i++) {
         struct path *path = &d->paths.list[i];
         if (turn->now >= path->delay.outlier_until) {
             path->delay.outlier_us = 0;
         }
+
         uint32_t us = longest_us(&path->delay);
         if (!is_far(turn, us) && !was_anybody_far) {
             path->delay.usual_us = 0;
@@ -120,7 +139,8 @@ void round_trips_on_round(struct detector *d, struct turn *turn)
         }
     }
     turn->far_us = round_trips_far_us(d, turn, MEMBERS_NONE);
-    /* If the last one has come near, so may the next: a slow link of ours makes all members far. */
+
+    /* If the farthest member has come near, we measure the next at once, because a slow link of our own makes all members seem far. */
     bool has_come_near = r->remeasured != 0 && round_trips_far_us(d, turn, r->remeasured - 1) == 0;
     r->remeasured = 0;
     if ((++r->rounds % HORIZON_ROUNDS == 0 || has_come_near) && farthest != MEMBERS_NONE) {

@@ -19,12 +19,12 @@ struct round_trips {
     uint32_t extra_pings;    /* in this round */
     uint32_t horizon_us;     /* 0 = nobody is far */
     uint32_t remeasured;     /* 1 + the slot of the farthest member, if the last round has pinged it */
-    uint64_t explains_until; /* the horizon has just grown, which explains the suspicions until then */
+    uint64_t explains_until; /* the horizon has just grown; until this time, distance explains suspicions */
 };
 
-/* A ping with this sequence has just left. */
+/* Marks the ping that has just left with this sequence, so that its ack measures the round trip. */
 void round_trips_time(struct detector *d, const struct turn *turn, uint32_t sequence);
-/* Another member suspects this one. If it is only far, one suspicion teaches everybody. */
+/* Another member suspects this one. We measure it, so that all members learn from one suspicion if it is only far away. */
 void round_trips_on_suspicion(struct detector *d, struct turn *turn, uint32_t slot);
 /* The target itself has answered this ping, however late. */
 void round_trips_on_ack(struct detector *d, struct turn *turn, struct ping *ping);

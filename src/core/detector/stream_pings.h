@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Pings over streams, ours and those of others: the last resort of a probe, connection checks, and the connections that watch.h holds open.
+ * Pings over TCP, in both directions. They serve as the last resort of a probe, as connection checks, and to open the idle connections
+ * of watch.h.
  */
 #ifndef HEARSAY_DETECTOR_STREAM_PINGS_H
 #define HEARSAY_DETECTOR_STREAM_PINGS_H

@@ -26,7 +26,7 @@ struct surveys {
     uint64_t dial_at;    /* when the neighbour is dialled next */
     uint64_t udp_ack_at; /* when the last ack came as a datagram */
     uint32_t rounds;
-    uint32_t lossy;  /* paths to living members */
+    uint32_t lossy;  /* the number of lossy paths to living members */
     bool has_no_udp; /* nobody answers datagrams, but somebody answers over TCP */
 };
 
@@ -42,7 +42,7 @@ void survey_on_udp(struct detector *d, const struct turn *turn);
 void survey_on_ack(struct detector *d, struct turn *turn, uint32_t slot, uint32_t sequence);
 /* The ack to a PING_DETOUR came, from a relay or through the member's tunnel. */
 void survey_on_detour_ack(struct detector *d, uint32_t slot, uint32_t sequence, bool is_relayed);
-/* Pings the member over TCP, if it may. */
+/* Pings the member over TCP, if the options and the member's version allow that. */
 void survey_connect(struct detector *d, struct turn *turn, uint32_t slot, uint64_t until);
 /* Repeats a ping over TCP if datagrams do not reach the member. */
 void survey_repeat_over_tcp(struct detector *d, struct turn *turn, uint32_t slot, uint32_t sequence);

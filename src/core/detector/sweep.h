@@ -19,12 +19,12 @@ struct sweep_target;
 struct sweep {
     struct timer timer;
     uint32_t step;     /* 0 = none is under way */
-    bool is_answered;  /* by anybody */
-    uint64_t began_at; /* the last one */
+    bool is_answered;  /* some member has answered during this sweep */
+    uint64_t began_at; /* the start of the last sweep */
     struct sweep_ring {
         struct sweep_target *targets; /* nearest first; NULL = this ring is done */
         uint32_t count;
-        uint64_t distance; /* of the last */
+        uint64_t distance; /* of the last target */
     } rings[RINGS];
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See troubles.h.
+ * Collects evidence about the network from pings, probes and surveys, and turns it into a list of troubles. An operator then sees the
+ * cause, such as blocked UDP or a wrong address, instead of members that keep failing.
  */
 #include "core/detector/troubles.h"
 
@@ -21,7 +22,10 @@
 
 static void episode_add(struct episode *e, const struct turn *turn)
 {
-    e->first_at = e->count++ == 0 ? turn->host_now : e->first_at;
+    if (e->count == 0) {
+        e->first_at = turn->host_now;
+    }
+    e->count++;
     e->last_at = turn->host_now;
 }
 
@@ -66,6 +70,7 @@ void troubles_on_ping(struct detector *d, struct turn *turn, uint32_t slot, cons
     if (slot == MEMBERS_NONE || slot == m->self || !address_same_place(members_address(m, slot), &ping->source)) {
         return;
     }
+
     if (!is_tunnelled) {
         d->troubles.is_reached = true;
     } else if ((ping->abilities & SURVEY_NO_ANSWER) != 0 && d->troubles.is_reached) {
@@ -75,12 +80,14 @@ void troubles_on_ping(struct detector *d, struct turn *turn, uint32_t slot, cons
     if (!d->troubles.is_reached) { /* we may have opened the tunnel ourselves */
         troubles_on_tcp_only(&d->troubles, turn);
     }
+
     if (address_same_host(members_address(m, slot), from)) {
         if ((ping->abilities & SURVEY_NO_TCP) != 0) {
             note_complaint(&d->troubles, turn, slot);
         }
         return;
     }
+
     struct path *path = members_at(m, slot)->status == MEMBERS_STATUS_FAILED ? paths_add(&d->paths, turn, slot) : NULL;
     if (path != NULL) {
         episode_add(&path->strays, turn);
@@ -90,7 +97,9 @@ void troubles_on_ping(struct detector *d, struct turn *turn, uint32_t slot, cons
 
 void troubles_on_tcp_ping(struct troubles *t, uint32_t slot)
 {
-    t->is_reached |= slot != MEMBERS_NONE;
+    if (slot != MEMBERS_NONE) {
+        t->is_reached = true;
+    }
 }
 
 void troubles_on_tcp_only(struct troubles *t, const struct turn *turn)
@@ -132,7 +141,7 @@ static bool has_state(const struct members *m, const struct path *path, enum pat
 
 static bool is_own_fault(const struct detector *d, enum path_state state, uint32_t affected)
 {
-    if (state >= PATH_RELAYS_ONLY) { /* services need to know each member */
+    if (state >= PATH_RELAYS_ONLY) { /* these are listed by member, since services need to know which ones are affected */
         return false;
     }
     if (state == PATH_NO_UDP && d->surveys.has_no_udp) {
@@ -141,7 +150,9 @@ static bool is_own_fault(const struct detector *d, enum path_state state, uint32
     if (state == PATH_NO_TCP && d->troubles.complaints.count > 1) {
         return true;
     }
-    return troubles_are_own(&d->troubles, affected) || (affected > 1 && affected >= members_count_others(d->members));
+
+    bool affects_everybody = affected > 1 && affected >= members_count_others(d->members);
+    return troubles_are_own(&d->troubles, affected) || affects_everybody;
 }
 
 static void list_surveys(const struct trouble_walk *walk, enum path_state state, enum hearsay_trouble_kind kind)
@@ -150,17 +161,24 @@ static void list_surveys(const struct trouble_walk *walk, enum path_state state,
     const struct members *m = d->members;
     struct hearsay_trouble own = {.kind = kind, .since_us = walk->detector->troubles.complaints.first_at};
     uint32_t affected = 0;
+
     for (uint32_t i = 0; i < d->paths.count; i++) {
         const struct path *path = &d->paths.list[i];
-        if (has_state(m, path, state) && (affected++ == 0 || path->survey.since < own.since_us)) {
+        if (!has_state(m, path, state)) {
+            continue;
+        }
+        if (affected == 0 || path->survey.since < own.since_us) {
             own.since_us = path->survey.since;
             own.figure = path->survey.loss_percent;
         }
+        affected++;
     }
+
     if (is_own_fault(walk->detector, state, affected)) {
         list_trouble(walk, m->self, own);
         return;
     }
+
     for (uint32_t i = 0; i < d->paths.count && affected > 0; i++) {
         const struct path *path = &d->paths.list[i];
         if (has_state(m, path, state)) {
@@ -176,10 +194,12 @@ static void list_episodes(const struct trouble_walk *walk, const struct path *pa
     if (status != MEMBERS_STATUS_ALIVE && status != MEMBERS_STATUS_FAILED) {
         return;
     }
+
     if (path->strays.last_at - path->strays.first_at >= unreached_us) {
         struct hearsay_trouble trouble = {.kind = HEARSAY_TROUBLE_ADDRESS, .since_us = path->strays.first_at, .seen_at = path->seen_at};
         list_trouble(walk, path->slot, trouble);
     }
+
     if (path->failures.count >= UNSTABLE_FAILURES) {
         struct hearsay_trouble trouble = {
             .kind = HEARSAY_TROUBLE_UNSTABLE, .since_us = path->failures.first_at, .figure = path->failures.count};
@@ -192,17 +212,22 @@ void troubles_each(const struct detector *d, const struct turn *turn, hearsay_tr
     const struct trouble_walk walk = {d, visit, context};
     const struct troubles *t = &d->troubles;
     uint64_t unreached_us = UNREACHED_ROUNDS * turn_ms(turn->options->probe_interval_ms);
-    unreached_us = unreached_us > UNREACHED_US ? unreached_us : UNREACHED_US;
+    if (unreached_us < UNREACHED_US) {
+        unreached_us = UNREACHED_US;
+    }
+
     if (t->is_reached) {
         list_surveys(&walk, PATH_NO_UDP, HEARSAY_TROUBLE_UDP_BLOCKED);
     } else if (t->unreached.last_at - t->unreached.first_at >= unreached_us) {
         list_trouble(&walk, d->members->self, (struct hearsay_trouble){.kind = HEARSAY_TROUBLE_ADDRESS, .since_us = t->unreached.first_at});
     }
+
     if (d->packet_size.limit > 0 && members_is_living(d->members, d->packet_size.limited_by)) {
         struct hearsay_trouble trouble = {
             .kind = HEARSAY_TROUBLE_LARGE_PACKETS, .since_us = d->packet_size.since, .figure = packet_size_limit(&d->packet_size)};
         list_trouble(&walk, d->packet_size.limited_by, trouble);
     }
+
     list_surveys(&walk, PATH_NO_TCP, HEARSAY_TROUBLE_TCP_BLOCKED);
     list_surveys(&walk, PATH_LOSSY, HEARSAY_TROUBLE_LOSSY);
     list_surveys(&walk, PATH_RELAYS_ONLY, HEARSAY_TROUBLE_NO_DIRECT_PATH);

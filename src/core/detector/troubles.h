@@ -17,7 +17,7 @@ struct troubles {
     uint8_t misses;            /* one bit for each of the last probes that had no direct answer in time */
     struct episode unreached;  /* members answered us over TCP, while nobody reached our address */
     struct episode complaints; /* members said that they cannot connect to us; count: 1, or 2 for several members */
-    uint32_t complainer;       /* slot of the first */
+    uint32_t complainer;       /* the slot of the member that complained last */
     bool is_reached;           /* a ping came to our address, and no member has said since that it gets no answer there */
 };
 
@@ -27,7 +27,7 @@ void troubles_on_failure(struct detector *d, struct turn *turn, uint32_t slot);
 void troubles_on_ping(struct detector *d, struct turn *turn, uint32_t slot, const struct message_ping *ping,
                       const struct hearsay_address *from, bool is_tunnelled);
 void troubles_on_tcp_only(struct troubles *t, const struct turn *turn);
-/* So many paths are bad, and so many probes are missed, that the fault lies with this node. */
+/* Are so many paths bad, and so many probes missed, that the fault must lie with this node? */
 bool troubles_are_own(const struct troubles *t, uint32_t bad_paths);
 /* Forgets old evidence. */
 void troubles_on_round(struct detector *d, const struct turn *turn);

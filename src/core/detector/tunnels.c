@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See tunnels.h.
+ * Opens, accepts and closes tunnels, and copies datagrams into them, so that gossip still reaches members where UDP is blocked. The
+ * tunnels form a list in the order of their last use.
  */
 #include "core/detector/tunnels.h"
 
@@ -10,7 +11,7 @@
 #include "core/wire/tunnel_message.h"
 #include "core/detector/detector.h"
 
-#define TUNNEL_QUEUE_BYTES 16384   /* wait for the connection; further copies are dropped */
+#define TUNNEL_QUEUE_BYTES 16384   /* so much may wait for the connection; further copies are dropped */
 #define TUNNEL_UNABLE_US 30000000u /* a member without tunnels is asked again after this */
 #define TUNNEL_YOUNG_US 200000u    /* a tunnel that ends sooner was refused, and is not opened again in this round */
 
@@ -43,6 +44,7 @@ static void tunnel_remove(struct tunnels *all, struct turn *turn, struct tunnel 
     if (t->stream != 0) {
         links_close(turn, t->stream);
     }
+
     *at = t->next;
     all->count--;
     buffer_deinit(&t->message);
@@ -74,11 +76,13 @@ static struct tunnel *tunnel_add(struct detector *d, struct turn *turn, uint32_t
         }
         tunnel_remove(all, turn, last);
     }
+
     struct tunnel *t = memory_zeros(turn->memory, sizeof *t);
     if (t == NULL) {
         turn->counters->drop_no_memory++;
         return NULL;
     }
+
     *t = (struct tunnel){.next = all->first, .address = *members_address(d->members, slot), .slot = slot, .began_at = turn->now};
     buffer_init(&t->message, turn->memory);
     all->count++;
@@ -104,6 +108,7 @@ static void tunnel_connect(struct detector *d, struct turn *turn, struct tunnel 
 {
     const struct member *member = members_at(d->members, t->slot);
     t->until = turn->now + 2 * round_trips_timeout_us(d, turn, t->slot);
+
     if (member->can_tunnel) {
         t->stage = TUNNEL_CONNECTING;
         t->stream = links_open(turn, MESSAGE_TUNNEL, member->identity);
@@ -113,7 +118,7 @@ static void tunnel_connect(struct detector *d, struct turn *turn, struct tunnel 
     }
 }
 
-/* Several members may have had this address: a living one counts first. */
+/* Returns the member at this address if it needs a tunnel. Several members may have had the address, and a living one is preferred. */
 static uint32_t member_in_need(const struct detector *d, const struct hearsay_address *address)
 {
     const struct members *m = d->members;
@@ -121,6 +126,7 @@ static uint32_t member_in_need(const struct detector *d, const struct hearsay_ad
     if (!is_anybody && !d->paths.may_need_tunnel) {
         return MEMBERS_NONE;
     }
+
     uint32_t found = MEMBERS_NONE, count = is_anybody ? m->used : d->paths.count;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = is_anybody ? i : d->paths.list[i].slot;
@@ -137,12 +143,18 @@ static uint32_t member_in_need(const struct detector *d, const struct hearsay_ad
 static struct tunnel *tunnel_to(struct detector *d, struct turn *turn, const struct hearsay_address *address)
 {
     struct tunnel *t = tunnel_use(&d->tunnels, address, 0);
-    uint32_t slot = t == NULL ? member_in_need(d, address) : MEMBERS_NONE;
-    if (slot != MEMBERS_NONE) {
-        t = tunnel_add(d, turn, slot);
-        if (t != NULL) {
-            tunnel_connect(d, turn, t);
-        }
+    if (t != NULL) {
+        return t;
+    }
+
+    uint32_t slot = member_in_need(d, address);
+    if (slot == MEMBERS_NONE) {
+        return NULL;
+    }
+
+    t = tunnel_add(d, turn, slot);
+    if (t != NULL) {
+        tunnel_connect(d, turn, t);
     }
     return t;
 }
@@ -152,6 +164,7 @@ static void tunnel_flush(struct turn *turn, struct tunnel *t)
     if (t->stage != TUNNEL_OPEN) {
         return;
     }
+
     if (t->message.size > 0 && links_have_room(turn, t->stream)) {
         links_send(turn, t->stream, buffer_bytes(&t->message));
     }
@@ -166,6 +179,7 @@ static void copy_packet(void *context, struct turn *turn, const struct hearsay_a
     if (t == NULL || t->stage == TUNNEL_RESTING || t->message.size > TUNNEL_QUEUE_BYTES) {
         return;
     }
+
     if (packet_seal(turn->envelope, parts, count, false, turn->scratch, &packet) &&
         tunnel_message_add(&t->message, buffer_bytes(&packet))) {
         turn->counters->packets_tunnelled++;
@@ -187,6 +201,7 @@ void tunnels_on_tcp_ack(struct detector *d, struct turn *turn, uint32_t slot)
     if (t == NULL || t->slot != slot || t->stream != 0) {
         return;
     }
+
     if (members_at(d->members, slot)->can_tunnel) {
         tunnel_connect(d, turn, t);
     } else {
@@ -221,6 +236,7 @@ static struct tunnel *tunnel_accept(struct detector *d, struct turn *turn, const
         turn->counters->drop_not_for_us++;
         return NULL;
     }
+
     abilities_set_tunnel(m, slot, true);
     troubles_on_tcp_ping(&d->troubles, slot);
     survey_begin(d, turn, slot);
@@ -242,13 +258,17 @@ static bool on_tunnel_frame(void *context, struct turn *turn, uint32_t stream, c
         }
         return t != NULL;
     }
-    struct hearsay_address sender = t->address; /* a packet may end its own tunnel */
+
+    struct hearsay_address sender = t->address; /* a copy, since handling a packet may close this tunnel */
     struct reader r = tunnel_message_open(message);
     struct hearsay_bytes packet;
     while (tunnel_message_next(&r, &packet)) {
         d->receive(d->context, turn, &sender, packet);
     }
-    turn->counters->drop_malformed += r.is_bad;
+
+    if (r.is_bad) {
+        turn->counters->drop_malformed++;
+    }
     return !r.is_bad;
 }
 
@@ -295,7 +315,8 @@ void tunnels_on_round(struct detector *d, struct turn *turn)
     for (struct tunnel **at = &d->tunnels.first; *at != NULL;) {
         const struct tunnel *t = *at;
         bool is_needed = lives_at(d->members, t->slot, &t->address) && (t->is_inbound || survey_needs_tunnel(d, t->slot));
-        if (!is_needed || (t->stage != TUNNEL_OPEN && t->until <= turn->now)) {
+        bool has_timed_out = t->stage != TUNNEL_OPEN && t->until <= turn->now;
+        if (!is_needed || has_timed_out) {
             tunnel_remove(&d->tunnels, turn, at);
         } else {
             at = &(*at)->next;

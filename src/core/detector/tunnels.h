@@ -17,7 +17,7 @@ struct tunnel;
 struct tunnels {
     struct tunnel *first; /* the one that was used last comes first */
     uint32_t count;
-    uint64_t warm_until;
+    uint64_t warm_until; /* the node renews its warm tunnels at this time; 0 = UDP works */
 };
 
 /* Starts to listen, and to copy the packets of this turn's node. */

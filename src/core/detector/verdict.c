@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See verdict.h.
+ * The table of how many final probes a suspect must miss before it is declared dead. It keeps this decision in one place.
  */
 #include "core/detector/verdict.h"
 
@@ -8,8 +8,9 @@
 
 bool verdict_is_death(enum suspicion_kind kind, enum connectivity connectivity, uint32_t silent_probes)
 {
-    /* When a partition ends, thousands of final probes are under way, and some are lost. A move explains the silence even in isolation:
-     * if all others have moved, only these verdicts end it. A member that leaves still answers pings. */
+    /* When a partition ends, thousands of final probes are under way and some are lost, so a verdict needs more of them. A move explains
+     * the silence even in isolation: if all other members have moved, only these verdicts end the isolation. A member that leaves still
+     * answers pings, so its verdict needs no missed probe. */
     static const uint8_t probes_needed[][CONNECTIVITY_IN_DOUBT + 1] = {
         /* connected, healing, in doubt */
         [SUSPICION_ACCUSED] = {1, 6, VERDICT_NEVER},
@@ -17,6 +18,7 @@ bool verdict_is_death(enum suspicion_kind kind, enum connectivity connectivity, 
         [SUSPICION_MOVED] = {1, 1, 1},
         [SUSPICION_LEAVING] = {0, 0, 0},
     };
+
     uint8_t needed = probes_needed[kind][connectivity];
     return needed != VERDICT_NEVER && silent_probes >= needed;
 }

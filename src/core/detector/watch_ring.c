@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See watch_ring.h. Consistent hashing as in D. Karger et al. 1997, with one place for each member.
+ * Finds the neighbours of a member on the watch ring in one pass over the members, so that no sorted ring needs to be kept. This is
+ * consistent hashing as in D. Karger et al. 1997, with one position for each member.
  */
 #include "core/detector/watch_ring.h"
 
@@ -14,23 +15,30 @@ static bool might_watch(const struct member *member)
     return can_watch(member) || (member->state == MESSAGE_STATE_ALIVE && !member->is_asked);
 }
 
-/* The ones nearest to `from` that pass, itself left out: behind it, or before it. */
+/* Finds the members nearest to `from` that pass the test: its successors if is_behind, otherwise its predecessors. */
 static uint32_t nearest(const struct members *m, uint32_t from, bool is_behind, bool (*passes)(const struct member *member), uint32_t most,
                         uint32_t *slots, uint64_t *distances)
 {
     uint64_t place = watch_ring_place(m, from), span = UINT64_MAX;
     uint32_t count = 0;
-    most = most > RING_MOST ? RING_MOST : most;
+    if (most > RING_MOST) {
+        most = RING_MOST;
+    }
+
     for (uint32_t slot = 0; most > 0 && (slot = members_next_on_arc(m, slot, is_behind ? place : place - span, span)) < m->used; slot++) {
         const struct member *member = members_at(m, slot);
         if (slot == from || member->place == MEMBERS_NONE || !passes(member)) {
             continue;
         }
+
         uint64_t distance = is_behind ? watch_ring_place(m, slot) - place : place - watch_ring_place(m, slot);
         if (count == most && distance >= distances[count - 1]) {
             continue;
         }
-        count += count < most;
+
+        if (count < most) {
+            count++;
+        }
         uint32_t at = count - 1;
         for (; at > 0 && distances[at - 1] > distance; at--) {
             distances[at] = distances[at - 1];
@@ -38,7 +46,10 @@ static uint32_t nearest(const struct members *m, uint32_t from, bool is_behind, 
         }
         distances[at] = distance;
         slots[at] = slot;
-        span = count == most ? distances[count - 1] : span;
+
+        if (count == most) {
+            span = distances[count - 1]; /* only nearer members matter from now on */
+        }
     }
     return count;
 }

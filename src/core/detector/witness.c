@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See witness.h.
+ * Starts measurements when another member is suspected, cleared or declared dead. A sample of witnesses does this, so that a large
+ * cluster does not flood one member with pings.
  */
 #include "core/detector/witness.h"
 
@@ -22,9 +23,11 @@ void witness_on_change(struct detector *d, struct turn *turn, uint32_t slot, enu
         suspicion_set_distance(suspicion, round_trips_far_us(d, turn, slot));
         suspicion_arm(suspicion, turn);
     }
+
     if (!detection_has_rounds(turn->options) || slot == d->members->self || member->identity == NULL) {
         return;
     }
+
     if (change == MEMBERS_SUSPECTED && cause->reason == HEARSAY_BECAUSE_ACCUSED && is_witness(turn)) {
         round_trips_on_suspicion(d, turn, slot);
     } else if (change == MEMBERS_CLEARED && turn->now >= d->round_trips.explains_until && is_witness(turn)) {
