@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The dead stay dead, and the living are never locked out. A claim that a gone member is alive must be newer than its tombstone. The member
- * is told of its death, and denies it with a higher incarnation if it lives.
+ * Keeps old claims from reviving a dead member, without locking out one that lives. An alive claim about a dead or departed member must
+ * be newer than its tombstone. The node tells that member of its death, so that it can refute with a higher incarnation if it lives.
  * Differs: after its purge, memberlist believes any claim about a member, so one node that missed the death revives it for all.
  */
 #ifndef HEARSAY_MEMBERSHIP_DEATHS_H
@@ -9,12 +9,14 @@
 
 #include "core/membership/claims.h"
 
-/* Tells the member at this address that we hold it for dead, so that it may deny it. */
+/* Tells the member at this address that we list it as dead, so that it can refute. */
 void deaths_tell(const struct membership *b, struct turn *turn, uint32_t slot, const struct hearsay_address *to);
-/* True if the claim is too old. Then the member and the teller hear of the death. slot: MEMBERS_NONE if the name is unknown. */
+/* Returns true if the claim is older than the tombstone. The member and the claim's source are then told of the death. `slot` is
+ * MEMBERS_NONE if the name is unknown. */
 bool deaths_refuse_claim(struct membership *b, struct turn *turn, uint32_t slot, const struct message_alive *claim,
                          const struct claim_source *source);
-/* If the claim is about us, its author gets our denial. We may hold the author for dead too, and gossip would never reach it. */
+/* If the claim accuses this node, sends our refutation directly to the accuser. We may list the accuser as dead too, and then gossip
+ * would never reach it. */
 void deaths_answer_accuser(const struct membership *b, struct turn *turn, uint32_t slot, const struct message_accusation *claim,
                            const struct claim_source *source);
 

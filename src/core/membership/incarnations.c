@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * Raises this node's incarnation, and judges large steps in the incarnations that others claim.
+ * Raises this node's incarnation, and judges large steps in the incarnations that others claim. Both rules keep the numbers from running
+ * out.
  */
 #include "core/membership/incarnations.h"
 
 #include "core/membership/detection.h"
 
-/* The last incarnation stays, because 0 would lose against every claim. */
+/* The incarnation stops at its maximum, because it would wrap to 0 and lose against every claim. */
 uint32_t incarnations_raise(struct members *m, const struct turn *turn, uint32_t known)
 {
     if (known > m->next_incarnation) {
@@ -20,7 +21,7 @@ uint32_t incarnations_raise(struct members *m, const struct turn *turn, uint32_t
     return m->next_incarnation;
 }
 
-/* Does the claim come from the table of a member? Lists and repair do, and so does what a member holds against this node. */
+/* Does the claim come from a member's own list? That holds for push-pull, for repair, and for a member's accusation of this node. */
 static bool has_witness(const struct members *m, uint32_t slot, const struct claim_source *source)
 {
     if (source->reason == HEARSAY_BECAUSE_PUSH_PULL || source->peer != NULL || source->is_repair) {
@@ -29,9 +30,9 @@ static bool has_witness(const struct members *m, uint32_t slot, const struct cla
     return slot == m->self && source->from != NULL && members_find_alive_at(m, source->from) != MEMBERS_NONE;
 }
 
-/* Differs: memberlist believes any incarnation, so that one lie with the highest makes every denial too old for good. But a long life
- * causes leaps too: a new process counts from 1, and a node that was away has missed many steps. So a node believes every claim in the
- * lower half of the numbers, which leaves the upper half for denials. Above that, a leap needs a witness. */
+/* Differs: memberlist believes any incarnation, so one false claim with the highest makes every refutation too old for ever. But honest
+ * leaps occur too: a new process counts from 1, and a node that was away has missed many steps. So a node believes every claim in the
+ * lower half of the numbers, which leaves the upper half for refutations. In the upper half, a leap needs a witness. */
 bool incarnations_is_leap(const struct members *m, struct turn *turn, uint32_t slot, uint32_t incarnation,
                           const struct claim_source *source)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps incarnations usable for a member's whole life. A member must always be able to refute, whatever its forerunner has counted, and
- * whatever a liar claims.
+ * Keeps incarnations usable for as long as a member exists. A member must always be able to refute, however far an earlier process of
+ * its name has counted, and whatever a faulty node claims.
  */
 #ifndef HEARSAY_MEMBERSHIP_INCARNATIONS_H
 #define HEARSAY_MEMBERSHIP_INCARNATIONS_H

@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: MIT
  *
- * A life names one process of a member, as Cassandra's generation does. It is a random odd number in the member's alive claims. A process
- * that hears of another life under its name takes a newer incarnation, so its own life spreads like any claim.
+ * A life is the generation of a member: it identifies one process, as in Cassandra, so that others notice a restart. It is a random odd
+ * number in the member's alive claims. A process that hears of another life under its name raises its incarnation, so its own life
+ * spreads like any claim.
  *
- * Serf and earlier releases pass claims on without the life. A node then keeps the life that it knew, but is not sure of it: it tells that
- * life to nobody, and asks the member at their next ping.
+ * Serf and earlier releases pass claims on without the life. A node then keeps the life that it knew, but marks it as unconfirmed. It
+ * does not pass that life on, and asks the member at their next ping.
  */
 #ifndef HEARSAY_MEMBERSHIP_LIVES_H
 #define HEARSAY_MEMBERSHIP_LIVES_H
 
 #include "core/membership/members.h"
 
-#define LIVES_SURE 1u     /* in an identity: the life belongs to the member's incarnation */
+#define LIVES_SURE 1u     /* in an identity: the life is confirmed for the member's present incarnation */
 #define LIVES_QUESTION 1u /* in a claim about the receiver, with the incarnation 0: asks for its own claim */
 
 /* The life that may be told to others, or 0. */
@@ -20,13 +21,13 @@ static inline uint32_t lives_sure(const struct identity *identity)
     return (identity->life & LIVES_SURE) != 0 ? identity->life : 0;
 }
 
-/* False also if one of them is unknown. */
+/* Are both lives known, and different? */
 static inline bool lives_differ(uint32_t a, uint32_t b)
 {
     return a > LIVES_QUESTION && b > LIVES_QUESTION && (a | LIVES_SURE) != (b | LIVES_SURE);
 }
 
-/* False also if one of them is unknown. */
+/* Are both lives known, and equal? */
 static inline bool lives_match(uint32_t a, uint32_t b)
 {
     return a > LIVES_QUESTION && (a | LIVES_SURE) == (b | LIVES_SURE);
@@ -40,16 +41,20 @@ static inline void lives_set(struct members *m, struct turn *turn, uint32_t slot
     }
 }
 
-/* A claim that is no news may still bring the life of the known incarnation. */
+/* Takes the life from a claim that repeats the known incarnation, if ours is unconfirmed. Another life means that the member has
+ * restarted. */
 static inline void lives_confirm(struct members *m, struct turn *turn, uint32_t slot, const struct message_alive *claim)
 {
     const struct member *member = members_read(m, slot);
-    if (claim->life != 0 && claim->incarnation == member->incarnation && members_lives(member) && lives_sure(member->identity) == 0) {
-        bool is_restart = lives_differ(member->identity->life, claim->life);
-        lives_set(m, turn, slot, claim->life);
-        if (is_restart) {
-            members_report(m, turn, slot, MEMBERS_RESTARTED, &(struct hearsay_cause){.reason = HEARSAY_BECAUSE_ALIVE_HEARD});
-        }
+    bool repeats_incarnation = claim->life != 0 && claim->incarnation == member->incarnation;
+    if (!repeats_incarnation || !members_lives(member) || lives_sure(member->identity) != 0) {
+        return;
+    }
+
+    bool is_restart = lives_differ(member->identity->life, claim->life);
+    lives_set(m, turn, slot, claim->life);
+    if (is_restart) {
+        members_report(m, turn, slot, MEMBERS_RESTARTED, &(struct hearsay_cause){.reason = HEARSAY_BECAUSE_ALIVE_HEARD});
     }
 }
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * See recipient.h. A mark is a suspicion with one field that nobody else knows, "To": four bytes, then the speaker's name. The four bytes
- * are a hash of the name of whom it is for and of the speaker's address, since two clusters may use the same names.
+ * Writes and checks marks, and sends messages behind them. A mark is a suspicion with one field that other programs do not know, "To".
+ * It holds a seal of four bytes and the sender's name. The seal is a hash of the recipient's name and the sender's address, since two
+ * clusters may use the same names.
  */
 #include "core/membership/recipient.h"
 
@@ -13,8 +14,8 @@
 
 static void put_seal(uint8_t out[SEAL_BYTES], struct hearsay_bytes meant, const struct hearsay_address *speaker)
 {
-    struct hearsay_address place = address_normal(speaker);
-    uint64_t hash = bytes_hash(bytes_of(place.bytes, place.size), bytes_hash(meant, place.port));
+    struct hearsay_address normal = address_normal(speaker);
+    uint64_t hash = bytes_hash(bytes_of(normal.bytes, normal.size), bytes_hash(meant, normal.port));
     bytes_put_u32(out, (uint32_t)(hash ^ hash >> 32));
 }
 
@@ -22,9 +23,10 @@ struct hearsay_bytes recipient_encode(struct hearsay_bytes meant, struct hearsay
                                       uint8_t room[RECIPIENT_BYTES_MAX])
 {
     uint8_t value[SEAL_BYTES + HEARSAY_NAME_MAX];
-    struct writer w = writer_of(room, RECIPIENT_BYTES_MAX);
     put_seal(value, meant, address);
     memcpy(value + SEAL_BYTES, speaker.data, speaker.size);
+
+    struct writer w = writer_of(room, RECIPIENT_BYTES_MAX);
     writer_put(&w, PART_MARK_OPENING, sizeof PART_MARK_OPENING);
     msgpack_put_raw(&w, bytes_of(value, SEAL_BYTES + speaker.size));
     return writer_bytes(&w);
@@ -49,12 +51,16 @@ bool recipient_is_alone(const struct membership *b)
     return true;
 }
 
-/* A member that left has joined again from another address, and must now deny its goodbye from there. */
+/* Does the seal fit a member that left and has joined again from another address? It must be able to refute its leave from there. */
 static bool is_returning(const struct membership *b, uint32_t slot, const uint8_t *given)
 {
     const struct members *m = &b->members;
+    if (slot == MEMBERS_NONE || members_at(m, slot)->state != MESSAGE_STATE_LEFT) {
+        return false;
+    }
+
     uint8_t seal[SEAL_BYTES];
-    for (unsigned i = 0; slot != MEMBERS_NONE && members_at(m, slot)->state == MESSAGE_STATE_LEFT && i < CLAIMS_MOVES; i++) {
+    for (unsigned i = 0; i < CLAIMS_MOVES; i++) {
         if (b->moves[i].slot == slot) {
             put_seal(seal, pool_name(members_at(m, m->self)->identity), &b->moves[i].address);
             if (bytes_same(seal, given, SEAL_BYTES)) {
@@ -76,13 +82,16 @@ enum recipient_speaker recipient_read(const struct membership *b, struct hearsay
     if (r.is_bad || value.size <= SEAL_BYTES) {
         return RECIPIENT_SOMEBODY;
     }
+
     uint32_t speaker = members_find(m, bytes_of(value.data + SEAL_BYTES, value.size - SEAL_BYTES));
     *slot = speaker;
     if (speaker == MEMBERS_NONE && !recipient_is_alone(b)) {
         return RECIPIENT_UNKNOWN;
     }
+
     put_seal(seal, self, speaker == MEMBERS_NONE ? from : members_address(m, speaker));
-    return bytes_same(seal, value.data, SEAL_BYTES) || is_returning(b, speaker, value.data) ? RECIPIENT_OURS : RECIPIENT_SOMEBODY;
+    bool is_sealed = bytes_same(seal, value.data, SEAL_BYTES) || is_returning(b, speaker, value.data);
+    return is_sealed ? RECIPIENT_OURS : RECIPIENT_SOMEBODY;
 }
 
 enum recipient_speaker recipient_speaker(const struct membership *b, struct hearsay_bytes name, const struct hearsay_address *address)
@@ -92,6 +101,7 @@ enum recipient_speaker recipient_speaker(const struct membership *b, struct hear
     if (slot == MEMBERS_NONE) {
         return recipient_is_alone(b) ? RECIPIENT_OURS : RECIPIENT_UNKNOWN;
     }
+
     bool is_elsewhere = address->size > 0 && slot != m->self && members_at(m, slot)->state == MESSAGE_STATE_ALIVE &&
                         !address_same_place(members_address(m, slot), address);
     return is_elsewhere ? RECIPIENT_SOMEBODY : RECIPIENT_OURS;
@@ -107,29 +117,41 @@ size_t recipient_space(const struct membership *b, const struct turn *turn)
 void recipient_flush(struct recipient_batch *batch)
 {
     uint8_t mark[RECIPIENT_BYTES_MAX];
-    unsigned first = batch->head.size == 0;
+    unsigned first = batch->head.size == 0; /* the first two parts are kept for the mark and the head */
     if (batch->count > 0) {
         batch->parts[1] = batch->head;
         batch->parts[first] = recipient_write(batch->membership, batch->slot, mark);
         members_send(&batch->membership->members, batch->turn, batch->slot, batch->parts + first, batch->count + 2 - first);
         batch->turn->answers++;
     }
+
     batch->count = batch->size = 0;
+}
+
+static bool is_batch_full(const struct recipient_batch *batch, size_t message_size)
+{
+    size_t size = batch->size + message_size;
+    if (size > sizeof batch->bytes) {
+        return true;
+    }
+
+    size_t datagram_size = size + batch->head.size + 2 * ((size_t)batch->count + 2);
+    return datagram_size > recipient_space(batch->membership, batch->turn) ||
+           batch->count + 2 == sizeof batch->parts / sizeof batch->parts[0];
 }
 
 void recipient_add(struct recipient_batch *batch, struct hearsay_bytes message)
 {
-    size_t size = batch->size + message.size;
-    if (size > sizeof batch->bytes ||
-        size + batch->head.size + 2 * ((size_t)batch->count + 2) > recipient_space(batch->membership, batch->turn) ||
-        batch->count + 2 == sizeof batch->parts / sizeof batch->parts[0]) {
+    if (is_batch_full(batch, message.size)) {
         recipient_flush(batch);
     }
-    if (message.size > sizeof batch->bytes) { /* it travels alone, in a datagram as large as it is */
+
+    if (message.size > sizeof batch->bytes) { /* an oversized message gets a datagram of its own */
         batch->parts[2 + batch->count++] = message;
         recipient_flush(batch);
         return;
     }
+
     memcpy(batch->bytes + batch->size, message.data, message.size);
     batch->parts[2 + batch->count++] = bytes_of(batch->bytes + batch->size, message.size);
     batch->size += (uint32_t)message.size;

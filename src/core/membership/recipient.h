@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * Whom a packet of rumours is for. An address may belong to a machine of another cluster a second after its last owner died, and rumours
- * would then join the two clusters. So the first message says who is meant and who speaks. If that is not us, or the speaker is no member
- * that we know, we do not believe the rest.
+ * A mark names the sender and the recipient of a datagram with rumours. A machine of another cluster may take over an address a second
+ * after its owner died, and rumours sent there would merge the two clusters. So the mark comes first in the datagram. A node ignores the
+ * rest if the mark names another recipient, or a sender that it does not know.
  *
- * memberlist, Serf and earlier versions read it as a suspicion of a member without a name, and ignore it.
+ * memberlist, Serf and earlier releases read a mark as a suspicion of a member without a name, and ignore it.
  */
 #ifndef HEARSAY_MEMBERSHIP_RECIPIENT_H
 #define HEARSAY_MEMBERSHIP_RECIPIENT_H
@@ -14,25 +14,25 @@
 
 #define RECIPIENT_BYTES_MAX (HEARSAY_NAME_MAX + 16)
 
-/* What we know of a speaker. */
+/* What we know about the sender of a message. */
 enum recipient_speaker {
     RECIPIENT_OURS,    /* a member, at its address */
-    RECIPIENT_UNKNOWN, /* newly come, perhaps */
-    RECIPIENT_SOMEBODY /* the member of this name lives elsewhere, or does not mean us */
+    RECIPIENT_UNKNOWN, /* not in our list; it may have just joined */
+    RECIPIENT_SOMEBODY /* the member of this name has another address, or the message is meant for another node */
 };
 
-/* The mark of a speaker who advertises this address. */
+/* Encodes the mark from `speaker`, which advertises this address, to the member named `meant`. */
 struct hearsay_bytes recipient_encode(struct hearsay_bytes meant, struct hearsay_bytes speaker, const struct hearsay_address *address,
                                       uint8_t room[RECIPIENT_BYTES_MAX]);
 /* The mark for packets to the member in slot. */
 struct hearsay_bytes recipient_write(const struct membership *b, uint32_t slot, uint8_t room[RECIPIENT_BYTES_MAX]);
-/* Says who speaks to us in this mark (part_is_mark). Who is alone knows nobody, and listens to everybody who means it: the place that
- * the packet came from is then taken for the speaker's. */
+/* Identifies the sender of this mark (part_is_mark). A node that knows no members accepts every mark that is meant for it. It then takes
+ * the datagram's source as the sender's advertised address. */
 enum recipient_speaker recipient_read(const struct membership *b, struct hearsay_bytes mark, const struct hearsay_address *from,
                                       uint32_t *slot);
-/* The same of who says in a ping to have this name and address. */
+/* Identifies the sender of a ping by the name and address that the ping gives. */
 enum recipient_speaker recipient_speaker(const struct membership *b, struct hearsay_bytes name, const struct hearsay_address *address);
-/* Have we met nobody in this life? */
+/* Has this process met no other member yet? */
 bool recipient_is_alone(const struct membership *b);
 
 /* Messages for one member, sent behind a mark in as few datagrams as hold them. Set the first three fields and `head`. */
@@ -46,7 +46,7 @@ struct recipient_batch {
     uint8_t bytes[1400];
 };
 
-/* Bytes for messages in a marked datagram, if each counts two more. */
+/* Returns the room for messages in a marked datagram. Each message needs two bytes more than its size. */
 size_t recipient_space(const struct membership *b, const struct turn *turn);
 /* Copies the message. Each datagram counts in turn->answers. */
 void recipient_add(struct recipient_batch *batch, struct hearsay_bytes message);

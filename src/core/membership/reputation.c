@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See reputation.h. A full table forgets the member with the fewest strikes.
+ * Counts strikes in a small table, so that a member that serves bad data cannot keep delaying fetches. A full table forgets the member
+ * with the fewest strikes.
  */
 #include "core/membership/reputation.h"
 
@@ -27,14 +28,19 @@ void reputation_strike(struct reputation *r, const struct turn *turn, uint64_t m
             row = &r->rows[i];
         }
     }
-    strikes += row->member == member ? strikes_of(row, turn) : 0;
+
+    if (row->member == member) {
+        strikes += strikes_of(row, turn);
+    }
     *row = (struct reputation_row){member, (uint32_t)(turn->now / 1000000), strikes < STRIKES_MAX ? strikes : STRIKES_MAX};
 }
 
 void reputation_credit(struct reputation *r, uint64_t member)
 {
     for (uint32_t i = 0; i < REPUTATION_MEMBERS; i++) {
-        r->rows[i].strikes -= r->rows[i].member == member && r->rows[i].strikes > 0;
+        if (r->rows[i].member == member && r->rows[i].strikes > 0) {
+            r->rows[i].strikes--;
+        }
     }
 }
 

@@ -39,7 +39,11 @@ struct ring_message *ring_queue_add(struct ring_queue *q, struct turn *turn, siz
     }
 
     added->previous = q->last;
-    *(q->last == NULL ? &q->first : &q->last->next) = added;
+    if (q->last == NULL) {
+        q->first = added;
+    } else {
+        q->last->next = added;
+    }
     q->last = added;
     q->count++;
     q->bytes += memory_of_message(added);
@@ -64,8 +68,16 @@ void ring_queue_plan(struct ring_queue *q, struct turn *turn, uint64_t spacing_u
 
 void ring_queue_drop(struct ring_queue *q, struct turn *turn, struct ring_message *message)
 {
-    *(message->previous == NULL ? &q->first : &message->previous->next) = message->next;
-    *(message->next == NULL ? &q->last : &message->next->previous) = message->previous;
+    if (message->previous == NULL) {
+        q->first = message->next;
+    } else {
+        message->previous->next = message->next;
+    }
+    if (message->next == NULL) {
+        q->last = message->previous;
+    } else {
+        message->next->previous = message->previous;
+    }
     if (q->unsent == message) {
         q->unsent = message->next;
     }
@@ -142,7 +154,7 @@ void ring_queue_send(const struct ring_load *load, const struct membership *b, s
         return;
     }
 
-    if (member->abilities == 0) { /* memberlist stacks what a packet brings, and takes the last part first */
+    if (member->abilities == 0) { /* memberlist queues the parts of a packet on a stack, and so handles the last one first */
         reverse_parts(parts + first, count);
     }
     members_send(&b->members, turn, slot, parts, first + count);

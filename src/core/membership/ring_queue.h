@@ -12,10 +12,10 @@
 
 struct membership;
 
-/* An owner that keeps more about a message makes this the first member of its own struct. */
+/* An owner that stores more about a message puts this struct first in its own. */
 struct ring_message {
     struct ring_message *next, *previous;
-    struct hearsay_address from; /* it is never sent back there; size 0 = it is ours */
+    struct hearsay_address from; /* the source, which never gets the message back; size 0 = this node */
     uint64_t sent_at;            /* 0 = not yet */
     struct hearsay_bytes bytes;  /* they begin with the type */
 };
@@ -29,7 +29,7 @@ struct ring_queue {
     struct timer timer; /* the owner sets its kind, and sends when it fires */
 };
 
-/* The messages of one datagram, up to but without `end`. Those before `fresh` travel again. */
+/* The messages of one datagram, from `first` up to but not including `end`. Those before `fresh` were sent before and are repeated. */
 struct ring_load {
     struct ring_message *first, *fresh, *end;
 };
@@ -38,19 +38,19 @@ void ring_queue_deinit(struct ring_queue *q, const struct hearsay_allocator *mem
 /* Appends a copy of the message behind a zeroed struct of head_size bytes. NULL if memory is out. Call ring_queue_plan next. */
 struct ring_message *ring_queue_add(struct ring_queue *q, struct turn *turn, size_t head_size, struct hearsay_bytes message,
                                     const struct hearsay_address *from);
-/* The newest message shall leave, at the earliest spacing_us after the last datagram. */
+/* Schedules the newest message, at the earliest spacing_us after the last datagram. */
 void ring_queue_plan(struct ring_queue *q, struct turn *turn, uint64_t spacing_us);
 void ring_queue_drop(struct ring_queue *q, struct turn *turn, struct ring_message *message);
-/* True once if the timer is due. A turn ends with this, because the host's timer would cost a millisecond at each hop. */
+/* Returns true and cancels the timer if it is due. Each turn ends with this, because the host's timer would cost a millisecond a hop. */
 bool ring_queue_take_due(struct ring_queue *q, struct turn *turn);
 
-/* Fills a datagram from `fresh` on, with messages that have not left after not_after. One that is larger than a datagram travels alone.
- * With resends_recent, the space that is left takes messages that have just left, in case they were lost or overtaken. */
+/* Fills a datagram from `fresh` on, and stops at a message that was sent after not_after. An oversized message gets a datagram of its
+ * own. With resends_recent, messages that have just left fill the remaining space, in case they were lost or overtaken. */
 struct ring_load ring_queue_load(struct ring_message *fresh, const struct membership *b, const struct turn *turn, uint64_t not_after,
                                  bool resends_recent);
 /* Sends nothing if all fresh messages came from that member. */
 void ring_queue_send(const struct ring_load *load, const struct membership *b, struct turn *turn, uint32_t slot);
-/* The load began at `unsent`, and all successors have got it. */
+/* Records that all successors have got the load, which must have begun at `unsent`. */
 void ring_queue_mark_sent(struct ring_queue *q, const struct turn *turn, const struct ring_load *load);
 
 #endif

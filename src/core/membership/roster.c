@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See roster.h. Nobody expects a write to a member to fail, so a copy without memory ends the process. Therefore nodes share only if the
- * host asks for it.
+ * Shares member records between nodes by copy-on-write, so that a large simulated cluster fits into memory. Callers do not expect a
+ * write to a member to fail, so the process ends if a copy gets no memory. Nodes therefore share records only if the host asks for it.
  */
 #include "core/membership/roster.h"
 
@@ -47,10 +47,13 @@ static void release(struct hearsay_pool *pool, struct roster *roster)
     if (--roster->references > 0) {
         return;
     }
+
     for (uint32_t i = 0; i < roster->count; i++) {
         pool_release(pool, roster->members[i].identity);
     }
-    pool->roster = pool->roster == roster ? NULL : pool->roster;
+    if (pool->roster == roster) {
+        pool->roster = NULL;
+    }
     table_deinit(&roster->names);
     table_deinit(&roster->hosts);
     memory_free(&pool->memory, roster);
@@ -73,23 +76,26 @@ static struct roster *create(struct hearsay_pool *pool, const struct members *fr
     if (roster == NULL) {
         return NULL;
     }
+
     table_init(&roster->names, &pool->memory, from->names.seed, name_key, roster);
     if (!table_reserve_many(&roster->names, from->used)) {
         memory_free(&pool->memory, roster);
         return NULL;
     }
+
     roster->ring_places = (void *)&roster->members[from->used + 1];
     for (; roster->count < from->used; roster->count++) {
         roster->members[roster->count] = record_of(members_at(from, roster->count), pattern);
         roster->ring_places[roster->count] = pool_hold(roster->members[roster->count].identity)->ring_place;
         table_insert(&roster->names, roster->count);
     }
+
     index_hosts(pool, roster);
     pool->roster = roster;
     return roster;
 }
 
-/* The pool's latest roster if it has these members, or else a new one. NULL if one of them is not alive. */
+/* Returns the pool's latest roster if it has these members, or else a new one. Returns NULL if one of them is not alive. */
 static struct roster *roster_of(struct hearsay_pool *pool, const struct members *from, struct member pattern)
 {
     bool is_same = pool->roster != NULL && pool->roster->count == from->used;
@@ -101,6 +107,7 @@ static struct roster *roster_of(struct hearsay_pool *pool, const struct members 
         struct member record = record_of(theirs, pattern);
         is_same = is_same && is_equal(&record, &pool->roster->members[i]);
     }
+
     return is_same ? pool->roster : create(pool, from, pattern);
 }
 
@@ -109,23 +116,27 @@ bool roster_adopt(struct members *m, struct turn *turn, const struct members *fr
     if (m->roster != NULL || ours == MEMBERS_NONE || from->used > turn->options->members_max) {
         return false;
     }
+
     struct member **records = memory_resize(turn->memory, NULL, from->used * sizeof(struct member *));
     struct roster *roster = records == NULL ? NULL : roster_of(m->pool, from, pattern);
     if (roster == NULL) {
         memory_free(turn->memory, records);
         return false;
     }
+
     roster->references++;
     m->roster = roster;
     m->records = records;
     m->own_number = ours;
     m->has_roster_addresses = roster->hosts.count == roster->count;
     m->used = m->capacity = roster->count;
+
     for (uint32_t i = 0; i < roster->count; i++) {
         records[members_slot_of(m, i)] = &roster->members[i];
     }
     records[0] = &roster->members[roster->count];
     *roster_edit(m, 0) = m->slots[0];
+
     table_deinit(&m->names);
     m->names.slots = roster->names.slots;
     m->names.capacity = roster->names.capacity;
@@ -153,12 +164,14 @@ struct member *roster_edit(struct members *m, uint32_t slot)
     if (!is_shared(m, record)) {
         return record;
     }
+
     struct roster_copy *copy = pool_take_cell(m->pool);
     CHECK(copy != NULL);
     *copy = (struct roster_copy){.member = *record, .original = record, .next = m->copies, .slot = slot};
     if (record->identity != NULL) {
         (void)pool_hold(record->identity);
     }
+
     m->copies = copy;
     m->records[slot] = &copy->member;
     return &copy->member;
@@ -200,6 +213,7 @@ void roster_leave(struct members *m, struct turn *turn)
             discard(m, m->records[slot]);
         }
     }
+
     if (m->names.slots == m->roster->names.slots) {
         m->names.slots = NULL;
     }

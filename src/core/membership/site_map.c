@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See site_map.h.
+ * Reads each member's site from its tags, and keeps a census of the other sites. Traffic between sites is slow and often costs money, so
+ * the census limits how often random choices cross a border.
  */
 #include "core/membership/site_map.h"
 
@@ -20,6 +21,7 @@ struct far_set {
     uint32_t keys[]; /* a hash set */
 };
 
+/* Caches a member's site in its identity, so that the tags are parsed only once. */
 struct site_note {
     uint64_t tag;
     uint32_t site;
@@ -75,6 +77,7 @@ static uint32_t read_site(const struct site_map *map, const struct identity *ide
     if (!serf_tags_begin(pool_meta(identity), &r, &count)) {
         return 0;
     }
+
     for (; count > 0 && !r.is_bad; count--) {
         struct hearsay_bytes key = msgpack_get_raw(&r);
         struct hearsay_bytes value = msgpack_get_raw(&r);
@@ -92,6 +95,7 @@ uint32_t site_map_site(const struct site_map *map, const struct identity *identi
     if (room == NULL) {
         return 0;
     }
+
     memcpy(&note, room, POOL_NOTE_BYTES);
     if (note.tag != map->tag) {
         note = (struct site_note){map->tag, read_site(map, identity)};
@@ -111,7 +115,7 @@ static uint32_t address_key(const struct hearsay_address *address, uint16_t port
     return (uint32_t)bytes_hash(bytes_of(normal.bytes, normal.size), port) | 1;
 }
 
-/* Where the key stands, or would stand. */
+/* Returns the cell that holds the key, or the free cell where it belongs. */
 static uint32_t *far_cell(struct far_set *set, uint32_t key)
 {
     uint32_t at = (key >> 1) % set->capacity;
@@ -130,6 +134,7 @@ static struct far_set *hold_far_set(const struct site_map *map, const struct mem
             return set;
         }
     }
+
     uint32_t capacity = 3 * m->used;
     struct far_set *set = memory_zeros(&m->pool->memory, sizeof *set + capacity * sizeof set->keys[0]);
     if (set == NULL) {
@@ -137,11 +142,12 @@ static struct far_set *hold_far_set(const struct site_map *map, const struct mem
     }
     *set = (struct far_set){.pool = m->pool, .next = m->pool->far_sets, .sum = sum, .references = 1, .capacity = capacity};
     m->pool->far_sets = set;
+
     for (uint32_t slot = 0; slot < m->used; slot++) {
         if (members_at(m, slot)->identity != NULL && !site_map_is_near(map, m, slot)) {
             const struct hearsay_address *address = members_address(m, slot);
-            uint32_t place = address_key(address, address->port), host = address_key(address, 0);
-            *far_cell(set, place) = place;
+            uint32_t endpoint = address_key(address, address->port), host = address_key(address, 0);
+            *far_cell(set, endpoint) = endpoint;
             *far_cell(set, host) = host;
         }
     }
@@ -161,7 +167,9 @@ static void count_far_member(struct site_census *census, const struct member *me
 {
     uint32_t at = site_index(census, site);
     if (at < SITE_MAP_COUNTED && members_lives(member)) {
-        census->site_count += at == census->site_count;
+        if (at == census->site_count) {
+            census->site_count++;
+        }
         census->sites[at].site = site;
         census->sites[at].members++;
     }
@@ -181,22 +189,26 @@ static bool take_census(struct site_census *census, const struct site_map *map, 
             sum += member->identity->fingerprint;
         }
     }
+
     census->far = hold_far_set(map, m, sum);
     return census->far != NULL;
 }
 
-/* NULL only if memory was out from the start. */
+/* Returns the census, and renews it if that is due. Without memory it returns the old one, which is NULL if there never was one. */
 static struct site_census *current_census(struct site_map *map, const struct members *m, struct turn *turn)
 {
-    if (map->census != NULL && (map->census->changes == m->changes || turn->now - map->census->taken_at < CENSUS_APART_US)) {
+    const struct site_census *old = map->census;
+    if (old != NULL && (old->changes == m->changes || turn->now - old->taken_at < CENSUS_APART_US)) {
         return map->census;
     }
+
     struct site_census *census = memory_zeros(turn->memory, sizeof *census);
     if (census == NULL || !take_census(census, map, m)) {
         memory_free(turn->memory, census);
         turn->counters->drop_no_memory++;
         return map->census;
     }
+
     census->taken_at = turn->now;
     census->changes = m->changes;
     site_map_deinit(map, turn->memory);
@@ -204,7 +216,7 @@ static struct site_census *current_census(struct site_map *map, const struct mem
     return census;
 }
 
-/* Members that lack our rings depend on random copies, so partners are chosen anywhere while these are near. */
+/* Members without our rings depend on random gossip. While the node hears from such members, it chooses partners in all sites alike. */
 static bool are_sites_ignored(const struct turn *turn)
 {
     return features_rings(turn->options) && conditions_peer_lacks(turn, LACKS_RINGS);
@@ -215,9 +227,14 @@ bool site_map_admits(struct site_map *map, const struct members *m, struct turn 
     if (map->tag == 0 || are_sites_ignored(turn) || site_map_is_near(map, m, slot)) {
         return true;
     }
+
     const struct site_census *census = current_census(map, m, turn);
-    uint32_t at = census == NULL ? 0 : site_index(census, site_map_site(map, members_at(m, slot)->identity));
-    return census == NULL || at == census->site_count || rng_below(turn->rng, census->sites[at].members) < budget;
+    if (census == NULL) {
+        return true;
+    }
+
+    uint32_t at = site_index(census, site_map_site(map, members_at(m, slot)->identity));
+    return at == census->site_count || rng_below(turn->rng, census->sites[at].members) < budget;
 }
 
 struct site_choice {

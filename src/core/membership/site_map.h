@@ -10,14 +10,14 @@
 
 #define SITE_MAP_COUNTED 64 /* sites whose sizes are known; further ones count as small */
 
-/* How many choices each site makes in another, while each of its members makes one choice. */
+/* How many random choices of a site's members fall on each other site, when every member chooses once. */
 enum site_budget { SITE_BUDGET_GOSSIP = 1, SITE_BUDGET_PROBES = 5 };
 
 struct site_census;
 
 struct site_map {
     uint64_t tag;               /* a hash of the tag's name; 0 = there are no sites */
-    struct site_census *census; /* follows the members within a second; NULL = none yet */
+    struct site_census *census; /* at most a second behind the member list; NULL = none yet */
 };
 
 void site_map_init(struct site_map *map, const char *tag);
@@ -36,7 +36,7 @@ static inline bool site_map_is_remote(const struct site_map *map, const struct m
     return map->tag != 0 && slot != MEMBERS_NONE && members_is_living(m, slot) && !site_map_is_near(map, m, slot);
 }
 
-/* Decides by chance whether a random choice may fall on this member. A small site is always open, so that others watch its members. */
+/* Decides at random whether a choice may fall on this member. A small site is always admitted, so that other sites watch its members. */
 bool site_map_admits(struct site_map *map, const struct members *m, struct turn *turn, uint32_t slot, enum site_budget budget);
 /* As members_choose, within the budget for gossip. */
 uint32_t site_map_choose(struct site_map *map, const struct members *m, struct turn *turn, uint32_t k, members_filter passes,
