@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The table of admission. A member is believed. A stranger gets an ack, because it may have just joined. A sender that takes us for one of
- * its own members gets none, so that it notices that its member is gone.
+ * The table of admission, which keeps the whole decision in one place. The node believes a member. An unknown sender gets an ack,
+ * because it may have just joined. A sender that mistakes us for one of its own members gets none, so that it notices that its member is
+ * gone.
  */
 #include "core/lifecycle/admission.h"
 

@@ -8,13 +8,13 @@
 
 #include "core/lifecycle/phase.h"
 
-/* Who speaks, as far as the message tells. */
+/* Who has sent the message, as far as the message shows. */
 enum admission_sender {
     SENDER_NAMELESS,   /* the message names nobody, as an inspector's ping does */
-    SENDER_MEMBER,     /* a member at its address; without extensions, anybody who has a name */
+    SENDER_MEMBER,     /* a member at its address; without extensions, any sender that gives a name */
     SENDER_UNKNOWN,    /* perhaps a newcomer */
-    SENDER_FOREIGN,    /* the member of this name lives elsewhere, or the sender does not mean us */
-    SENDER_ACQUAINTED, /* one of the last two, but it knows the life of this process: we have only missed its join or its move */
+    SENDER_FOREIGN,    /* the member of this name has another address, or the message is meant for another node */
+    SENDER_ACQUAINTED, /* unknown or foreign, but it knows our generation, so we have only missed its join or move */
     SENDERS
 };
 
@@ -23,7 +23,7 @@ enum admission_message {
     ADMIT_ACCUSING_PING, /* it comes with a suspicion of this node */
     ADMIT_INDIRECT_PING,
     ADMIT_MARK,
-    ADMIT_OTHER, /* it does not say who sends it; a ping or a mark before it has done that */
+    ADMIT_OTHER, /* it names no sender; a ping or a mark earlier in the datagram has done that */
     ADMIT_MESSAGES
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Where a node is in its life: its phase (phase.h), and the cluster that its data belongs to (belonging.h). Every turn has it.
+ * Holds the node's phase (phase.h) and the cluster that its data belongs to (belonging.h). Every turn points to it, because all parts of
+ * the core must know what the node may do at present.
  */
 #ifndef HEARSAY_LIFECYCLE_LIFECYCLE_H
 #define HEARSAY_LIFECYCLE_LIFECYCLE_H
@@ -12,7 +13,7 @@ struct lifecycle {
     enum phase phase;
     uint64_t since;  /* host time at which the phase began */
     bool has_ticked; /* the host has loaded the node's data, and runs it */
-    bool has_data;   /* while it is alone: it has entries, items or events */
+    bool has_data;   /* the node has entries, items or events; kept up to date only while it is alone */
     struct belonging belonging;
     char evicted_by[HEARSAY_NAME_MAX + 1];
 };
@@ -30,8 +31,9 @@ static inline void lifecycle_feed(const struct turn *turn, enum phase_input inpu
 #define LIFECYCLE_START_US 1000U      /* a one-off join within this time is a part of the start */
 #define LIFECYCLE_SERVING_US 2000000U /* a program that has run alone for so long is no longer starting */
 
-/* A join that nobody repeats may fail, so it must not take a node out of service that has been serving alone. An operator's join leaves
- * every running node in service. A program's join does so once the node has data; before that, the program may be waiting to be ready. */
+/* A join that nobody repeats may fail, so it must not take a node out of service that has been serving alone. After an operator's join,
+ * every running node stays in service. After a program's join, the node stays in service only if it has data. A program without data may
+ * be waiting for the join to make it ready. */
 static inline void lifecycle_on_one_off_join(const struct turn *turn, bool is_by_operator)
 {
     const struct lifecycle *l = turn->lifecycle;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See phase.h.
+ * The two tables of the lifecycle: what each input does to a phase, and what each phase allows. Every call checks its permission here,
+ * so all of them agree.
  */
 #include "core/lifecycle/phase.h"
 

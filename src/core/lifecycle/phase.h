@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The state machine of a node's life, as two tables: what each input does to a phase, and what each phase allows. A phase is a public
- * state, except that JOINING and LEAVING have two each. The other parts report what happens to them, and keep no flags of their own.
+ * The state machine of a node's lifecycle. Each phase is a public state, except that the states JOINING and LEAVING have two phases
+ * each. The other parts report what happens to them, and keep no flags of their own.
  */
 #ifndef HEARSAY_LIFECYCLE_PHASE_H
 #define HEARSAY_LIFECYCLE_PHASE_H
@@ -11,7 +11,7 @@
 enum phase {
     PHASE_ALONE,
     PHASE_JOINING,
-    PHASE_DISPLACED, /* it knows the cluster, but that has its name at another address and ignores it */
+    PHASE_DISPLACED, /* the node knows the cluster, but the cluster lists its name at another address and ignores it */
     PHASE_MEMBER,
     PHASE_REFUSED,
     PHASE_LEAVING,
@@ -21,13 +21,13 @@ enum phase {
 };
 
 enum phase_input {
-    ON_JOIN,       /* it gets seeds, a snapshot or a join */
-    ON_NOBODY,     /* it is the first node, or nobody is left to wait for */
+    ON_JOIN,       /* the node gets seeds, a snapshot or a join */
+    ON_NOBODY,     /* it is the first node, or no seed is left to wait for */
     ON_MEETING,    /* it learns of a living member */
     ON_OBJECTION,  /* on trial, it hears another cluster's id */
     ON_NAME_HELD,  /* a peer lists its name as suspect or failed at another address */
     ON_NAME_GIVEN, /* a peer lists its name as alive at another address */
-    ON_NAME_FREE,  /* a peer lists neither, or the vote on the name lets it go on */
+    ON_NAME_FREE,  /* a peer lists its name at no other address, or the node wins the vote on the name */
     ON_LEAVE,
     ON_EVICTION,
     ON_GOODBYE_DONE,

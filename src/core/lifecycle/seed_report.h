@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * What the join rounds (rounds.h) have to tell an operator: that the node is the first, that it has not joined, or that seeds stay silent.
+ * Reports what an operator should know about the join rounds (rounds.h): that the node is the first, that it has not joined, or that
+ * seeds stay silent.
  */
 #ifndef HEARSAY_LIFECYCLE_SEED_REPORT_H
 #define HEARSAY_LIFECYCLE_SEED_REPORT_H
