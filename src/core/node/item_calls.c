@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The calls of include/hearsay/items.h: each checks its arguments and gives src/core/items a turn.
+ * The calls of hearsay/items.h, with which the host spreads large items in pieces. Each checks its arguments and gives src/core/items a
+ * turn.
  */
 #include "core/items/swarm.h"
 #include "core/node/node.h"
@@ -18,6 +19,7 @@ hearsay_err hearsay_item_add(struct hearsay_node *node, uint64_t now, const char
     if (bytes_are_missing(bitmap)) {
         return HEARSAY_ERR_NULL;
     }
+
     struct turn *turn = node_begin(node, now);
     if (size > HEARSAY_ITEM_MAX) {
         return end_item_turn(node, turn_too_large(turn, "the item", "HEARSAY_ITEM_MAX", HEARSAY_ITEM_MAX, "bytes"));
@@ -41,6 +43,7 @@ hearsay_err hearsay_piece_done(struct hearsay_node *node, uint64_t now, uint32_t
     if (bytes_are_missing(piece)) {
         return HEARSAY_ERR_NULL;
     }
+
     return end_item_turn(node, swarm_piece_done(node->swarm, node_begin(node, now), ticket, is_ok, piece));
 }
 
@@ -53,6 +56,7 @@ hearsay_err hearsay_item_fallback(struct hearsay_node *node, uint64_t now, const
     if (node->swarm == NULL) {
         return HEARSAY_ERR_ITEMS_OFF;
     }
+
     struct large_events *events = &node->replication.large_events;
     return end_item_turn(node, large_events_send_fallback(events, node_begin(node, now), bytes_of_string(name), item));
 }
@@ -61,6 +65,7 @@ hearsay_err hearsay_item_set_extended(struct hearsay_node *node, uint64_t now, c
 {
     struct inventory_item *item = swarm_find(node->swarm, id);
     (void)node_begin(node, now);
+
     if (item != NULL) {
         item->is_extended = true;
     } else if (node->swarm != NULL && bytes_equal(bytes_of_string(id), bytes_of_string(HEARSAY_ITEM_NOTICES))) {
@@ -74,10 +79,12 @@ hearsay_err hearsay_item_set_extended(struct hearsay_node *node, uint64_t now, c
 hearsay_err hearsay_item_set_clock(struct hearsay_node *node, uint64_t now, uint64_t unix_ms)
 {
     const struct turn *turn = node_begin(node, now);
-    if (node->swarm != NULL) {
-        item_clock_set(&node->swarm->announcer.clock, turn->host_now, unix_ms);
+    if (node->swarm == NULL) {
+        return end_item_turn(node, HEARSAY_ERR_ITEMS_OFF);
     }
-    return end_item_turn(node, node->swarm != NULL ? HEARSAY_OK : HEARSAY_ERR_ITEMS_OFF);
+
+    item_clock_set(&node->swarm->announcer.clock, turn->host_now, unix_ms);
+    return end_item_turn(node, HEARSAY_OK);
 }
 
 static bool has_item_clock(const struct hearsay_node *node)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The public calls of hearsay/simulation.h.
+ * The calls of hearsay/simulation.h. They put a node into the state of an old or a large cluster, so that a simulation need not run
+ * through all the joins and years that would lead there.
  */
 #include "core/node/node.h"
 #include "core/streams/schedule.h"
@@ -9,7 +10,8 @@
 
 #define PARTNERS 128 /* entries for all peers would take 5 GB among 5,000 nodes */
 
-/* The members from slot `first` on hold the store, and have long met this node. A random sample of them become its partners. */
+/* Assumes that the members from slot `first` on hold the store and are in sync with this node. A random sample of them become its
+ * partners. */
 static void assume_stores(struct hearsay_node *node, struct turn *turn, uint32_t first)
 {
     struct members *m = &node->membership.members;
@@ -29,20 +31,24 @@ hearsay_err hearsay_copy_members(struct hearsay_node *node, uint64_t now, const 
     if (from == NULL || from->pool != node->pool) {
         return HEARSAY_ERR_OPTION;
     }
+
     struct turn *turn = node_begin(node, now);
     uint32_t first = m->used;
     bool have_stores = node->replica != NULL && from->replica != NULL;
     uint32_t more = abilities_own(&from->options) & HEARSAY_CAN_RINGS;
     struct member copy = {.can_store = have_stores, .can_fetch = have_stores, .can_more = more >> ABILITIES_MORE_FROM & 0x1f};
     bool is_done = members_copy(m, turn, &from->membership.members, copy);
+
     node->membership.rings.count = 0;
     if (have_stores) {
         assume_stores(node, turn, first);
     }
+
     watch_on_change(&node->detector.watch, turn, m->used - 1, MEMBERS_JOINED, &(struct hearsay_cause){0});
-    user_state_restore(&node->serf, (int64_t)turn->host_now); /* from now on, all events concern it */
+    user_state_restore(&node->serf, (int64_t)turn->host_now); /* as after a join, the node takes all events from now on */
     history_on_member(&node->serf.histories[HISTORY_NOTICES], turn);
     schedule_anew(&node->streams, turn);
+
     node_end(node);
     return is_done ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
 }
