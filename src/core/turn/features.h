@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * What hearsay does beyond memberlist and has no switch of its own. The option `extensions` switches all of it.
+ * The switches for hearsay's extensions to memberlist that have no option of their own. The option `extensions` controls all of them.
+ * Each has a name here, so that a caller shows which extension it means.
  */
 #ifndef HEARSAY_TURN_FEATURES_H
 #define HEARSAY_TURN_FEATURES_H
@@ -19,7 +20,7 @@ static inline bool features_check_cluster(const struct hearsay_options *o)
     return o->extensions;
 }
 
-/* A member is told what is held against it, and old claims do not revive it. */
+/* The node tells a member of accusations against it, and old claims do not revive a dead member. */
 static inline bool features_correct_claims(const struct hearsay_options *o)
 {
     return o->extensions;

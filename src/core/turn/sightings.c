@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * See sightings.h.
+ * Turns the recorder's events into sightings, and counts repeated ones as a series. The number of dossiers is bounded: the one that
+ * changed longest ago makes room, but this node's own always stays.
  */
 #include "core/turn/sightings.h"
 
 #define SIGHTING_SERIES(kind, word, series_s) series_s,
 #define SIGHTED_PAUSE_MS 2000 /* a shorter pause gets nobody declared failed */
-#define SIGHTED_PINGS_MAX 128 /* older ones count half */
+#define SIGHTED_PINGS_MAX 128 /* at this count the earlier pings are halved, so that recent ones weigh more */
 
 static void free_dossier(struct sightings *s, struct dossier *dossier)
 {
@@ -23,7 +24,7 @@ void sightings_deinit(struct sightings *s)
     s->places = NULL;
 }
 
-/* Returns the place at the end of the list, to which it has moved. */
+/* Moves a dossier to the end of the list, and returns its new entry. */
 static struct dossier_place *renew_dossier(struct sightings *s, uint32_t index)
 {
     struct dossier_place place = s->places[index];
@@ -50,6 +51,7 @@ static struct dossier *open_dossier(struct sightings *s, const char *name)
     if (dossier != NULL || s->most < 2) {
         return dossier;
     }
+
     if (s->count == s->most) {
         free_dossier(s, renew_dossier(s, 1)->dossier);
         s->count--;
@@ -59,6 +61,7 @@ static struct dossier *open_dossier(struct sightings *s, const char *name)
         return NULL;
     }
     s->places = places;
+
     dossier = memory_zeros(s->memory, sizeof *dossier + strlen(name) + 1);
     if (dossier != NULL) {
         bytes_copy(dossier->name, name, strlen(name));
@@ -101,9 +104,11 @@ static void count_restart(struct dossier *dossier, uint64_t now, enum sighting_k
 {
     struct sighting *restarts = &dossier->seen[kind];
     const struct sighting *ended = &dossier->seen[end];
-    if (ended->total > 0 && ended->last_us > restarts->last_us && now - ended->last_us < SIGHTINGS_LOOP_WAIT_MS * UINT64_C(1000)) {
+    bool was_down = ended->total > 0 && ended->last_us > restarts->last_us;
+    if (was_down && now - ended->last_us < SIGHTINGS_LOOP_WAIT_MS * UINT64_C(1000)) {
         restarts->last_us += now - ended->last_us;
     }
+
     (void)count_sighting(dossier, now, kind);
 }
 
@@ -132,6 +137,7 @@ static void sight_failure(struct sightings *s, uint64_t now, const char *name, c
     if (dossier != NULL) {
         dossier->seen[SIGHTING_FAILED].first_us = continue_series(dossier, now, SIGHTING_SILENT)->first_us;
     }
+
     forget_sighting(dossier, SIGHTING_SILENT);
     forget_sighting(dossier, SIGHTING_RELAYED);
     if (cause->reason == HEARSAY_BECAUSE_GONE) {
@@ -144,11 +150,16 @@ static void sight_pause(struct dossier *dossier, uint64_t now, uint32_t pause_ms
     if (dossier == NULL) {
         return;
     }
+
     struct sighting *stalls = continue_series(dossier, now, SIGHTING_STALLED);
     if (stalls->count++ == 0) {
         stalls->first_us -= pause_ms * UINT64_C(1000);
     }
-    stalls->total = pause_ms < UINT32_MAX - stalls->total ? stalls->total + pause_ms : UINT32_MAX;
+    if (pause_ms < UINT32_MAX - stalls->total) {
+        stalls->total += pause_ms;
+    } else {
+        stalls->total = UINT32_MAX;
+    }
 
     if (pause_ms >= SIGHTED_PAUSE_MS) {
         (void)count_sighting(dossier, now, SIGHTING_PAUSED);
@@ -175,6 +186,7 @@ void sightings_on_record(struct sightings *s, uint64_t now, enum hearsay_event_t
     if (cause->reason == HEARSAY_BECAUSE_NAME_RECLAIMED && type != HEARSAY_MEMBER_SUSPECT) {
         sightings_add(s, now, SIGHTING_MOVED, name);
     }
+
     switch (type) {
     case HEARSAY_MEMBER_JOIN:
         if (cause->reason == HEARSAY_BECAUSE_SELF) {
@@ -214,6 +226,7 @@ void sightings_on_burst(struct sightings *s, uint64_t now, const char *name, uin
         forget_sighting(find_dossier(s, name), SIGHTING_PINGS);
         return;
     }
+
     struct dossier *dossier = open_dossier(s, name);
     if (dossier != NULL) {
         struct sighting *pings = continue_series(dossier, now, SIGHTING_PINGS);
@@ -229,6 +242,7 @@ void sightings_on_eviction(struct sightings *s, uint64_t now, const char *name, 
     if (dossier == NULL) {
         return;
     }
+
     memory_free(s->memory, dossier->evicted_by);
     dossier->evicted_by = by.size <= HEARSAY_NAME_MAX ? memory_zeros(s->memory, by.size + 1) : NULL;
     if (dossier->evicted_by != NULL) {
@@ -250,13 +264,17 @@ bool sightings_is_evicted(const struct sightings *s, const char *name)
 
 void sightings_on_outsider(struct sightings *s, uint64_t now, const struct hearsay_address *host)
 {
-    struct outsider *place = s->outsiders;
-    for (struct outsider *other = place; other < s->outsiders + SIGHTINGS_OUTSIDERS; other++) {
+    /* Takes the host's own entry or a free one, and otherwise the oldest. */
+    struct outsider *entry = s->outsiders;
+    for (struct outsider *other = entry; other < s->outsiders + SIGHTINGS_OUTSIDERS; other++) {
         if (other->host.size == 0 || address_same_host(&other->host, host)) {
-            place = other;
+            entry = other;
             break;
         }
-        place = other->last_us < place->last_us ? other : place;
+        if (other->last_us < entry->last_us) {
+            entry = other;
+        }
     }
-    *place = (struct outsider){*host, now};
+
+    *entry = (struct outsider){*host, now};
 }
