@@ -59,7 +59,10 @@ static unsigned conditions_of_peers(const struct turn *turn)
         present |= WHEN_WITHOUT_RINGS;
     }
     if (conditions_peer_lacks(turn, LACKS_FEEDS)) {
-        present |= WHEN_WITHOUT_FEEDS | (turn->population <= CONDITIONS_SMALL_CLUSTER ? WHEN_RANDOM_HOLDER : 0);
+        present |= WHEN_WITHOUT_FEEDS;
+        if (turn->population <= CONDITIONS_SMALL_CLUSTER) {
+            present |= WHEN_RANDOM_HOLDER;
+        }
     }
     return present;
 }
@@ -106,7 +109,8 @@ void conditions_on_abilities(struct turn *turn, uint32_t abilities)
     bool knows_sites = (abilities & HEARSAY_KNOWS_SITES) != 0;
 
     /* Only Serf's personality has events to offer. With memberlist's, repair tells a hearsay node from another program. */
-    if ((abilities & (turn->options->personality == HEARSAY_SERF ? HEARSAY_TAKES_OFFERS : HEARSAY_CAN_REPAIR)) == 0) {
+    uint32_t sign_of_hearsay = turn->options->personality == HEARSAY_SERF ? HEARSAY_TAKES_OFFERS : HEARSAY_CAN_REPAIR;
+    if ((abilities & sign_of_hearsay) == 0) {
         c->lacks_until[LACKS_OFFERS] = until;
     }
     if ((abilities & HEARSAY_CAN_REPAIR) == 0) {
@@ -142,6 +146,7 @@ void conditions_on_join(struct turn *turn)
         c->counted_since = turn->now;
         c->joins = 0;
     }
+
     if (++c->joins < CONDITIONS_CROWD_JOINS && !is_crowd_coming(turn)) {
         return;
     }

@@ -10,13 +10,13 @@
 
 #define CONDITIONS_SMALL_CLUSTER 32
 #define CONDITIONS_TINY_CLUSTER 4
-#define CONDITIONS_CROWD_JOINS 24 /* within a second */
+#define CONDITIONS_CROWD_JOINS 24 /* so many joins within a second make a mass join, called a crowd here */
 
 enum condition {
     WHEN_ALWAYS = 1 << 0,
     WHEN_SMALL = 1 << 1, /* at most CONDITIONS_SMALL_CLUSTER members */
 
-    WHEN_EAGER_OFF = 1 << 2, /* by this node's options, as are the next two */
+    WHEN_EAGER_OFF = 1 << 2, /* this node's options set this condition and the next two */
     WHEN_RINGS_OFF = 1 << 3,
     WHEN_LOW_RATE = 1 << 4, /* eager_packets_per_second is too low for a flow of events */
 
@@ -29,12 +29,12 @@ enum condition {
     WHEN_WITHOUT_RINGS = 1 << 10,  /* a member that has spoken lately lacks our rings, or orders them otherwise */
 
     WHEN_CROWD = 1 << 11,      /* many are joining a cluster that is not small */
-    WHEN_MASS_START = 1 << 12, /* the same in a large cluster of hearsay nodes, where lists tell more for less CPU */
+    WHEN_MASS_START = 1 << 12, /* a crowd joins a large cluster of hearsay nodes, where lists tell more than gossip for less CPU */
     WHEN_LULL = 1 << 13,       /* this node is one of the crowd, and waits for its seed's list: see streams/mass_join.h */
 
     WHEN_TINY = 1 << 14,          /* at most CONDITIONS_TINY_CLUSTER members */
-    WHEN_WITHOUT_FEEDS = 1 << 15, /* a holder of the store that has spoken lately passes no bursts on */
-    WHEN_RANDOM_HOLDER = 1 << 16, /* the same in a small cluster, where that member sends all writes to random members */
+    WHEN_WITHOUT_FEEDS = 1 << 15, /* a member that holds the store and has spoken lately does not pass bursts on */
+    WHEN_RANDOM_HOLDER = 1 << 16, /* such a member is in a small cluster, where it sends all writes to random members */
 
     WHEN_LAST = WHEN_RANDOM_HOLDER
 };
@@ -45,7 +45,7 @@ enum peer_lack { LACKS_OFFERS, LACKS_NUMBERS, LACKS_RINGS, LACKS_LIVES, LACKS_FE
 struct conditions {
     uint64_t lacks_until[PEER_LACKS]; /* until then, some member counts as lacking this */
     uint64_t lossy_until, missed_until, lull_until;
-    uint64_t counted_since; /* `joins` have come since then */
+    uint64_t counted_since; /* the start of the window in which `joins` are counted */
     uint32_t joins;
     uint64_t crowded_since, calm_at; /* the crowd ends at calm_at, unless more join; 0 = there was none */
     bool has_sites;
@@ -62,7 +62,7 @@ static inline bool conditions_hold(const struct turn *turn, unsigned conditions)
 
 /* A ping or an ack of a member has shown these abilities. */
 void conditions_on_abilities(struct turn *turn, uint32_t abilities);
-/* A look at all members has shown whether one of them tells no life. The result holds until then. */
+/* A pass over all members has shown whether one of them announces no generation (lives.h). The result holds until this time. */
 void conditions_on_census(struct turn *turn, bool lacks_life, uint64_t until);
 /* A datagram to or from a living member was lost. */
 void conditions_on_loss(struct turn *turn);

@@ -11,7 +11,7 @@
 enum traffic {
     TRAFFIC_CLAIM, /* and Serf's intents */
     TRAFFIC_WRITE,
-    TRAFFIC_BURST, /* more writes than datagrams may carry: the rings are streams here, and `random` is the way of a single write */
+    TRAFFIC_BURST, /* more writes than datagrams may carry; the rings use streams, and random copies travel as single writes */
     TRAFFIC_EVENT,
     TRAFFIC_QUERY, /* it shares the queue and the packets of events, so its row decides only about random gossip */
     TRAFFIC_LARGE_EVENT,
