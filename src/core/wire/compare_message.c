@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See compare_message.h.
+ * Encodes and decodes the messages of a comparison, so that the comparison sees only items that were checked. A node's index is sent as
+ * its XOR with the previous one, which keeps it short.
  */
 #include "core/wire/compare_message.h"
 
@@ -65,11 +66,13 @@ bool compare_message_get_item(struct reader *r, uint64_t *previous, struct compa
 {
     uint8_t tag = reader_u8(r), detail = tag & 31;
     item->type = (enum compare_item_type)(tag >> 5);
+
     if (item->type == COMPARE_FOUND) {
         item->difference = detail;
         item->position = reader_u64(r);
         return !r->is_bad && detail >= 1 && detail <= 3;
     }
+
     item->level = (uint8_t)(4 * detail);
     item->index = *previous ^= reader_varint(r);
     bool is_node = item->level == 64 || (item->level < 64 && item->index >> item->level == 0);
@@ -78,13 +81,16 @@ bool compare_message_get_item(struct reader *r, uint64_t *previous, struct compa
 
 void compare_message_put_item(struct writer *w, uint64_t *previous, const struct compare_item *item)
 {
-    writer_u8(w, (uint8_t)(item->type << 5 | (item->type == COMPARE_FOUND ? item->difference : item->level / 4u)));
     if (item->type == COMPARE_FOUND) {
+        writer_u8(w, (uint8_t)(item->type << 5 | item->difference));
         store_message_put_u64(w, item->position);
         return;
     }
+
+    writer_u8(w, (uint8_t)(item->type << 5 | item->level / 4u));
     store_message_put_varint(w, item->index ^ *previous);
     *previous = item->index;
+
     if (item->type == COMPARE_PRINTS) {
         put_counted(w, item->numbers, 4);
     } else if (item->type == COMPARE_UNMATCHED) {

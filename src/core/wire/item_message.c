@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See item_message.h.
+ * Encodes and decodes the messages about items. The decoder checks the size of each body, so that src/core/items can read it without
+ * further checks.
  */
 #include "core/wire/item_message.h"
 

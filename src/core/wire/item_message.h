@@ -17,7 +17,7 @@
 
 enum item_message_kind {
     ITEM_MESSAGE_ANNOUNCE = 1, /* name; body: entries, each an id and a byte of flags */
-    ITEM_MESSAGE_ANSWER = 2,   /* the same, in reply */
+    ITEM_MESSAGE_ANSWER = 2,   /* as ANNOUNCE, but in reply to one */
     ITEM_MESSAGE_OPEN = 3,     /* name; body: an id */
     ITEM_MESSAGE_OFFER = 4,    /* body: a bitmap of pieces */
     ITEM_MESSAGE_BUSY = 5,

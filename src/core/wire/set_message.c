@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See set_message.h.
+ * Encodes and decodes the messages of replicated sets. One table says which fields each kind has, so the encoder and the decoder cannot
+ * disagree.
  */
 #include "core/wire/set_message.h"
 
@@ -54,6 +55,7 @@ bool set_message_decode(struct hearsay_bytes in, struct set_message *m)
     struct reader r = reader_of(in);
     uint8_t type = reader_u8(&r);
     *m = (struct set_message){.kind = (enum set_message_kind)reader_u8(&r)};
+
     unsigned has = fields_of_kind(m->kind);
     if (has & HAS_SENDER) {
         m->sender = reader_take(&r, reader_u8(&r));
@@ -72,6 +74,7 @@ bool set_message_decode(struct hearsay_bytes in, struct set_message *m)
         m->clock = reader_u64(&r);
         m->root = reader_u64(&r);
     }
+
     m->body = reader_take(&r, reader_left(&r));
     return !r.is_bad && type == MESSAGE_SET && m->common_first <= m->common_last;
 }
@@ -81,6 +84,7 @@ void set_message_encode(struct writer *w, const struct set_message *m)
     unsigned has = fields_of_kind(m->kind);
     writer_u8(w, MESSAGE_SET);
     writer_u8(w, (uint8_t)m->kind);
+
     if (has & HAS_SENDER) {
         writer_u8(w, (uint8_t)m->sender.size);
         writer_put(w, m->sender.data, m->sender.size);
@@ -99,5 +103,6 @@ void set_message_encode(struct writer *w, const struct set_message *m)
         store_message_put_u64(w, m->clock);
         store_message_put_u64(w, m->root);
     }
+
     writer_put(w, m->body.data, m->body.size);
 }

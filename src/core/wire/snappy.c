@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See snappy.h. A block is the original's size and then elements. Each element is a literal, or a copy of earlier output.
+ * Decompresses Snappy, so that hearsay can read Grafana's messages without a library in the core. A block is the original's size and
+ * then elements. Each element is a literal, or a copy of earlier output.
  */
 #include "core/wire/snappy.h"
 
@@ -41,6 +42,7 @@ static bool put_copy(uint64_t distance, size_t length, struct writer *w)
     if (distance == 0 || distance > w->size || length > w->capacity - w->size) {
         return false;
     }
+
     for (; length > 0; length--, w->size++) {
         w->data[w->size] = w->data[w->size - (size_t)distance];
     }
@@ -51,6 +53,7 @@ static bool put_element(struct reader *r, struct writer *w)
 {
     uint8_t tag = reader_u8(r);
     unsigned in_tag = tag >> 2U;
+
     switch (tag & 3U) {
     case LITERAL:
         return put_literal(r, in_tag, w);
@@ -73,7 +76,7 @@ enum snappy_result snappy_decompress(struct hearsay_bytes in, size_t limit, stru
     if (size > limit) {
         return SNAPPY_TOO_LARGE;
     }
-    if (!buffer_reserve(out, (size_t)size + 1)) { /* so that even an empty text has a place */
+    if (!buffer_reserve(out, (size_t)size + 1)) { /* one spare byte, so that even an empty result has a buffer */
         return SNAPPY_NO_MEMORY;
     }
 
