@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * A token bucket in one number: the instant at which it is full again (the generic cell rate algorithm).
+ * A token bucket for rate limits. It needs only one number, the instant at which it is full again, and no timer (the generic cell rate
+ * algorithm).
  */
 #ifndef HEARSAY_BASE_BUCKET_H
 #define HEARSAY_BASE_BUCKET_H
@@ -28,6 +29,7 @@ static inline bool bucket_take(uint64_t *full_at, uint64_t now, uint64_t cost_us
     if (bucket_ready_at(*full_at, burst_us) > now) {
         return false;
     }
+
     bucket_charge(full_at, now, cost_us);
     return true;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See id_map.h. Open addressing with linear probing, at most 3/4 full. Fibonacci hashing spreads consecutive ids evenly.
+ * A small hash table, so that a node with many streams or peers finds each in constant time. It uses open addressing with linear
+ * probing, and is at most 3/4 full. Fibonacci hashing spreads consecutive ids evenly.
  */
 #include "core/base/id_map.h"
 
@@ -21,7 +22,7 @@ static uint32_t home_of_id(const struct id_map *map, uint32_t id)
     return (uint32_t)((uint64_t)hash * map->capacity >> 32);
 }
 
-/* Where the id stands, or would stand. */
+/* Returns the cell that holds the id, or the free cell where it belongs. */
 static uint32_t cell_of_id(const struct id_map *map, uint32_t id)
 {
     uint32_t at = home_of_id(map, id);
@@ -48,26 +49,30 @@ bool id_map_reserve(struct id_map *map, const struct hearsay_allocator *memory)
     if (map->count < map->capacity / 4 * 3) {
         return true;
     }
+
     struct id_map larger = {.capacity = map->capacity == 0 ? ID_MAP_LEAST : 2 * map->capacity};
     larger.cells = memory_zeros(memory, larger.capacity * sizeof *larger.cells);
     if (larger.cells == NULL) {
         return false;
     }
+
     for (uint32_t at = 0; at < map->capacity; at++) {
         if (map->cells[at].object != NULL) {
             id_map_insert(&larger, map->cells[at].id, map->cells[at].object);
         }
     }
+
     id_map_deinit(map, memory);
     *map = larger;
     return true;
 }
 
-/* Later cells move into the hole, unless that would put them before their home. */
+/* Later cells move into the hole, unless that would put them before their home cell. So the table needs no tombstones. */
 void id_map_remove(struct id_map *map, uint32_t id)
 {
     uint32_t mask = map->capacity - 1, hole = cell_of_id(map, id);
     CHECK(map->cells[hole].object != NULL);
+
     for (uint32_t at = (hole + 1) & mask; map->cells[at].object != NULL; at = (at + 1) & mask) {
         uint32_t from_home = (at - home_of_id(map, map->cells[at].id)) & mask, from_hole = (at - hole) & mask;
         if (from_home >= from_hole) {
@@ -75,6 +80,7 @@ void id_map_remove(struct id_map *map, uint32_t id)
             hole = at;
         }
     }
+
     map->cells[hole].object = NULL;
     map->count--;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Why a join through one address failed. The agent decides by it. HEARSAY_JOIN_RESULT carries it in `errors`; that is no public promise.
+ * The reasons why a join through one address fails. The join rounds and the agent choose their next step by them. HEARSAY_JOIN_RESULT
+ * carries the reason in `errors`, but that is not part of the public API.
  */
 #ifndef HEARSAY_CORE_BASE_JOIN_FAULT_H
 #define HEARSAY_CORE_BASE_JOIN_FAULT_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See print.h.
+ * Appends texts and numbers to a string of fixed size, for the core's error messages. The string ends with a NUL after every call.
  */
 #include "core/base/print.h"
 
@@ -9,6 +9,7 @@ struct printer print_begin(char *text, size_t size)
     if (text == NULL || size == 0) {
         return (struct printer){NULL, 0};
     }
+
     text[0] = '\0';
     return (struct printer){text, size};
 }
@@ -28,6 +29,7 @@ void print_number(struct printer *p, uint64_t number, unsigned base)
         *--first = "0123456789abcdef"[number % base];
         number /= base;
     } while (number > 0);
+
     print_text(p, first);
 }
 

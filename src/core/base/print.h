@@ -9,7 +9,7 @@
 
 struct printer {
     char *at;
-    size_t left; /* with the place of the NUL */
+    size_t left; /* including the byte for the NUL */
 };
 
 struct printer print_begin(char *text, size_t size);

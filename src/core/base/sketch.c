@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See sketch.h. The functions here are part of the wire format.
+ * Adds facts to sketches and extracts them again. All nodes must map a fact to the same cells, so the hash functions here are part of
+ * the wire format.
  */
 #include "core/base/sketch.h"
 
@@ -52,13 +53,16 @@ bool sketch_peel(struct sketch *s, unsigned width, uint64_t facts[SKETCH_CELLS],
 {
     bool is_empty = false;
     *count = 0;
+
     for (bool has_found = true; has_found;) {
         has_found = false;
         is_empty = true;
         for (unsigned i = 0; i < SKETCH_ROWS * width; i++) {
             uint64_t fact = s->cells[i / width][i % width];
             is_empty &= fact == 0;
-            if (fact != 0 && fact == with_check(fact) && cell_of(fact, i / width, width) == i % width && *count < SKETCH_CELLS) {
+
+            bool is_single_fact = fact != 0 && fact == with_check(fact) && cell_of(fact, i / width, width) == i % width;
+            if (is_single_fact && *count < SKETCH_CELLS) {
                 facts[(*count)++] = fact;
                 toggle_cells(s, fact, width);
                 has_found = true;
