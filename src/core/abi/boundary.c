@@ -1,21 +1,24 @@
 /* SPDX-License-Identifier: MIT
  *
- * Where structs that may grow enter and leave the core. Each call gets the size or the layout of the caller's struct and uses today's
- * inside. When both are the same, which is so for programs built with this version, the inside works on the caller's memory.
+ * Converts the public structs that may grow, so that programs built against any release work with this library. Each call gets the size
+ * or the layout of the caller's struct, and hands today's struct to its implementation (inside.h). If both are the same, as for a
+ * program built with this version, the implementation works directly on the caller's memory.
  */
 #include "core/abi/inside.h"
 #include "core/abi/layout.h"
 
 #include "core/base/bytes.h"
 
-/* ---- plain structs: a beginning of ours, or ours and more ---- */
+/* ---- plain structs: the caller's is a prefix of ours, or ours is a prefix of the caller's ---- */
 
-/* `view` was filled by the inside if is_filled: it is the caller's struct, or ours when the caller's is shorter. Returns is_filled. */
+/* Gives the caller a result if is_filled, and returns is_filled. `view` holds the result. It is the caller's own struct, or ours if the
+ * caller's is shorter. Fields that we do not know are zeroed. */
 static bool hand_out(bool is_filled, void *theirs, size_t their_size, const void *view, size_t size)
 {
     if (!is_filled) {
         return false;
     }
+
     if (view != theirs) {
         memcpy(theirs, view, their_size);
     } else if (their_size > size) {
@@ -108,7 +111,7 @@ struct sized_visitor {
 static void show_message(void *context, const struct hearsay_dissection *message)
 {
     struct sized_visitor *s = context;
-    (void)hand_out(true, s->facts, s->size, s->view, sizeof *s->view); /* who is shown a message may look at the facts */
+    (void)hand_out(true, s->facts, s->size, s->view, sizeof *s->view); /* the visitor may read the facts during its call */
     s->show(s->context, message);
 }
 
@@ -166,17 +169,22 @@ void hearsay_services_get_stats_as(const struct hearsay_services *services, stru
 
 /* ---- options ---- */
 
-/* What the caller does not know is as its profile has it. */
+/* Converts the caller's options to ours. Options that the caller does not know get the defaults of its profile. */
 static void take_options(struct hearsay_options *ours, const struct hearsay_options *theirs, const struct hearsay_layout *layout)
 {
     hearsay_inside_options_lan(ours);
     if (theirs->personality == HEARSAY_MEMBERLIST) {
         hearsay_inside_options_memberlist(ours);
     }
+
     layout_copy(ours, hearsay_options_layout(), theirs, layout);
-    if (offsetof(struct hearsay_options, probe_interval_ms) + layout->parts[1].size <= offsetof(struct hearsay_options, extensions)) {
+
+    bool knows_extensions =
+        offsetof(struct hearsay_options, probe_interval_ms) + layout->parts[1].size > offsetof(struct hearsay_options, extensions);
+    if (!knows_extensions) {
         ours->extensions = ours->healing || ours->announce_abilities; /* the memberlist profile clears both */
     }
+
     ours->size = theirs->size == layout->size ? sizeof *ours : 0;
 }
 
@@ -193,6 +201,7 @@ static void fill(struct hearsay_options *options, const struct hearsay_layout *l
         inside(options);
         return;
     }
+
     inside(&ours);
     memset((void *)options, 0, layout->size);
     give_options(options, layout, &ours);
@@ -231,8 +240,8 @@ void hearsay_options_cassandra_as(struct hearsay_options *options, const struct 
     amend(options, layout, hearsay_inside_options_cassandra);
 }
 
-/* A number that has no place in the caller's struct is none for it. */
-static bool has_place(const struct hearsay_layout *layout, const char *name)
+/* Does the caller's struct have a field for this numeric option? */
+static bool has_field(const struct hearsay_layout *layout, const char *name)
 {
     size_t count = layout->parts[1].size / sizeof(uint32_t);
     for (size_t i = 0; i < count && i < hearsay_number_count(); i++) {
@@ -249,12 +258,14 @@ hearsay_err hearsay_options_set_as(struct hearsay_options *options, const char *
     if (layout_same(layout, hearsay_options_layout())) {
         return hearsay_inside_options_set(options, name, value);
     }
+
     take_options(&ours, options, layout);
     uint32_t before = hearsay_inside_options_get(&ours, name);
     hearsay_err err = hearsay_inside_options_set(&ours, name, value);
-    if (err == HEARSAY_OK && !has_place(layout, name)) {
-        return value == before ? HEARSAY_OK : HEARSAY_ERR_OPTION; /* it stays at its default */
+    if (err == HEARSAY_OK && !has_field(layout, name)) {
+        return value == before ? HEARSAY_OK : HEARSAY_ERR_OPTION; /* the caller cannot store another value than the default */
     }
+
     give_options(options, layout, &ours);
     return err;
 }
@@ -265,6 +276,7 @@ uint32_t hearsay_options_get_as(const struct hearsay_options *options, const cha
     if (layout_same(layout, hearsay_options_layout())) {
         return hearsay_inside_options_get(options, name);
     }
+
     take_options(&ours, options, layout);
     return hearsay_inside_options_get(&ours, name);
 }
@@ -275,6 +287,7 @@ hearsay_err hearsay_options_check_as(const struct hearsay_options *options, cons
     if (layout_same(layout, hearsay_options_layout())) {
         return hearsay_inside_options_check(options, what);
     }
+
     take_options(&ours, options, layout);
     return hearsay_inside_options_check(&ours, what);
 }
@@ -293,6 +306,7 @@ struct hearsay_node *hearsay_create_as(const struct hearsay_options *options, ui
     if (layout_same(layout, hearsay_options_layout())) {
         return hearsay_inside_create(options, now, err);
     }
+
     take_options(&ours, options, layout);
     return hearsay_inside_create(&ours, now, err);
 }
@@ -306,6 +320,7 @@ bool hearsay_next_key_as(const struct hearsay_event *event, size_t *position, st
     if (layout_same(layout, hearsay_event_layout())) {
         return hearsay_inside_next_key(event, position, key, is_primary);
     }
+
     memset(&ours, 0, sizeof ours);
     layout_copy(&ours, hearsay_event_layout(), event, layout);
     return hearsay_inside_next_key(&ours, position, key, is_primary);
@@ -321,10 +336,12 @@ bool hearsay_next_record_as(const struct hearsay_node *node, size_t *position, s
     if (!hearsay_inside_next_record(node, position, &ours)) {
         return false;
     }
+
     if ((uint32_t)ours.type >= layout->event_types) {
         ours.type = HEARSAY_EVENT_COUNT;
     }
     layout_limit_reason(&ours.cause, layout);
+
     memset((void *)record, 0, layout->size);
     layout_copy(record, layout, &ours, hearsay_record_layout());
     return true;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The insides of the calls whose structs may grow: hearsay_inside_x does what hearsay_x promises and knows today's structs only. boundary.c
- * calls them for programs of every age; see <hearsay/compat.h>.
+ * The implementations of the public calls whose structs may grow. hearsay_inside_x does what hearsay_x promises, and knows only today's
+ * structs. boundary.c converts the structs of older and newer programs and then calls these; see <hearsay/compat.h>.
  */
 #ifndef HEARSAY_ABI_INSIDE_H
 #define HEARSAY_ABI_INSIDE_H

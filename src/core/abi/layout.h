@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Structs that contain others, carried from one layout to another.
+ * Copies a public struct that contains other structs from one release's layout to another's. A size alone cannot describe such a struct,
+ * because a nested struct that grows moves the fields behind it.
  */
 #ifndef HEARSAY_ABI_LAYOUT_H
 #define HEARSAY_ABI_LAYOUT_H
@@ -14,7 +15,7 @@ static inline bool layout_same(const struct hearsay_layout *a, const struct hear
     return memcmp(a, b, sizeof *a) == 0;
 }
 
-/* Copies what both know. The rest of `to` stays as it is. */
+/* Copies the fields that both layouts have. The rest of `to` stays as it is. */
 static inline void layout_copy(void *to, const struct hearsay_layout *to_layout, const void *from, const struct hearsay_layout *from_layout)
 {
     for (uint32_t i = 0; i < to_layout->count && i < from_layout->count; i++) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The symbols that programs built against 0.1.0 call. Their names in the headers are inline functions by now, so here they are given by
- * hand. Calls that are newer than 0.1.0 need nothing here.
+ * Exports the symbols that programs built against 0.1.0 call, so that these programs still link. The headers now use the same names for
+ * inline functions, so this file names the symbols explicitly. Calls that are newer than 0.1.0 need nothing here.
  */
 #include "core/abi/released.h"
 
@@ -10,8 +10,8 @@
 
 #include <stdatomic.h>
 
-/* Programs of both releases call one symbol for the number of options, and only those of the first fill in their options by the calls
- * below. So the first such call tells whom this process has. */
+/* Programs of 0.1.0 and 0.2.0 call the same symbol for the number of options, but expect different answers. Only those of 0.1.0 fill in
+ * their options through the calls below, so such a call shows which release this process was built for. */
 static atomic_bool is_first_release;
 
 void released_fill_options(void)
@@ -19,7 +19,7 @@ void released_fill_options(void)
     atomic_store_explicit(&is_first_release, true, memory_order_relaxed);
 }
 
-#ifdef __GNUC__ /* elsewhere there are no such programs */
+#ifdef __GNUC__ /* with other compilers, no such programs exist */
 #define TEXT(x) #x
 #define PREFIX(x) TEXT(x)
 /* The head of a function whose symbol is hearsay_NAME. Only a declaration can name a symbol. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The layouts of 0.1.0, the first release, for programs that were compiled before callers told theirs. Nothing here ever changes.
- * Structs that contain no others have only a size: up to the last field they had.
+ * The struct layouts of 0.1.0, the first release. Its programs do not pass their layouts, so the library must know them. Nothing here
+ * ever changes. A struct that contains no others needs only a size, which ends with its last field of that release.
  */
 #ifndef HEARSAY_ABI_RELEASED_H
 #define HEARSAY_ABI_RELEASED_H
@@ -12,7 +12,7 @@
 #define RELEASED_REASONS 17
 #define RELEASED_NUMBERS 75
 
-/* The second release, 0.2.0, whose programs tell their layouts in most calls. */
+/* The counts of the second release, 0.2.0, whose programs pass their layouts in most calls. */
 #define RELEASED_2_EVENT_TYPES 29
 #define RELEASED_2_REASONS 20
 #define RELEASED_2_NUMBERS 82
@@ -115,7 +115,8 @@ struct released_options {
     uint32_t other_numbers[RELEASED_NUMBERS - 1];
 };
 
-/* A program of the first release fills in its options: from now on hearsay_number_count leaves out what they have no place for. */
+/* Notes that a program of the first release fills in its options. From now on, hearsay_number_count leaves out the options that its
+ * struct lacks. */
 void released_fill_options(void);
 
 static inline const struct hearsay_layout *released_options_layout(void)
