@@ -54,11 +54,11 @@ check() {
     awk "{ exit !(\$1 > 0 && \$1 < 0.75 * $2 && \$2 < ($3 < 10 ? 1.4 : 2) * $2) }" "$work/times" || fail "$need: mean and slowest write: $(cat "$work/times")"
 }
 
-check 16 2 2 100 0 'push-pull'
+check 16 2 2 100 0 'pull .*eager copies'
 check 30 2 2 1000 40 'pu'
-check 12 2 100 50 0 'push with'
+check 12 2 100 50 0 'push-pull with'
 check 40 0.3 2 100 0 '.*eager copies'
-check 12 2 1 8000 0 'pu'
+check 12 2 1 8000 0 'Keep the defaults'
 grep -q '^  push-pull  *3  *1 s  *on .* defaults' "$work/text" || fail "the defaults are missing: $(cat "$work/text")"
 check 60 2 2 500 40 'pull .*eager copies' 45 '--budget 100kbit'
 

@@ -14,7 +14,7 @@
 enum { SPREAD_ADVICE_MAX = 11 };
 
 /* As the core has them. */
-enum { SPREAD_RINGS = 3, SPREAD_RINGS_ABOVE = 32, SPREAD_GOSSIP_BUDGET = 1, SPREAD_PROBE_BUDGET = 5 };
+enum { SPREAD_RINGS = 3, SPREAD_RINGS_ABOVE = 32, SPREAD_WRITE_RINGS_ABOVE = 4, SPREAD_GOSSIP_BUDGET = 1, SPREAD_PROBE_BUDGET = 5 };
 
 struct spread_need {
     uint32_t nodes, rumor_bytes;          /* key and value of a write */
