@@ -1,7 +1,7 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# The store, DNS and items beside Consul, etcd, dnsmasq and a floor, and the instructions for a datagram. peers.py PROGRAM NAME [FLAGS]
+# The store, DNS and items beside Consul, etcd, Redis, dnsmasq and a floor, and the instructions for a datagram. peers.py PROGRAM NAME [FLAGS]
 # Each function in BENCHMARKS is one NAME. A peer that is not installed is left out.
 import base64
 import json
@@ -38,13 +38,13 @@ def figure(pattern: str, text: str) -> float:
     return float(re.findall(pattern, text)[-1])
 
 
-def wait_for(condition: Callable[[], Any]) -> Any:
+def wait_for(condition: Callable[[], Any], pause_s: float = 0.05) -> Any:
     deadline = time.monotonic() + 300
     while time.monotonic() < deadline:
         with suppress(OSError, HTTPException):
             if result := condition():
                 return result
-        time.sleep(0.05)
+        time.sleep(pause_s)
     sys.exit(f"bench {NAME}: a server was not ready within 300 s")
 
 
@@ -79,11 +79,11 @@ def cpu_s(servers: list[Server]) -> float:
     return sum(time.clock_gettime(~server.process.pid << 3 | 2) for server in servers)  # as clock_getcpuclockid(3) names the clock
 
 
-def hearsay(count: int, flags: str = "--data-dir {work}/{a}") -> list[Server]:
+def hearsay(count: int, flags: str = "--data-dir {work}/{a}", has_key: bool = True) -> list[Server]:
     places = [next(ADDRESSES) for _ in range(count)]
     servers: list[Server] = []
     for a in places:
-        words = f"agent --node {a} --bind {a} --rpc-addr {a}:7373 --http-addr {a}:7380 --encrypt {KEY} --store --log-level warn".split()
+        words = f"agent --node {a} --bind {a} --rpc-addr {a}:7373 --http-addr {a}:7380 --store --log-level warn".split() + ["--encrypt", KEY] * has_key
         words += flags.format(a=a, work=work).split() + (["--join", places[0]] if servers else [])
         servers.append(Server(a, 7380, [PROGRAM, *words]))
         wait_for(lambda: servers[-1].ask("GET", "/readyz"))
@@ -108,6 +108,15 @@ def etcd(count: int) -> list[Server]:
                       f"--listen-peer-urls http://{a}:2380 --initial-advertise-peer-urls http://{a}:2380 --initial-cluster {cluster}".split())
                for a in places]
     wait_for(lambda: b"true" in servers[0].ask("GET", "/health"))
+    return servers
+
+
+def redis(name: str, count: int) -> list[Server]:
+    """Valkey or Redis, in memory. The primary comes first."""
+    places = [next(ADDRESSES) for _ in range(count)]
+    servers = [Server(a, 6379, f"{name}-server --bind {a} --protected-mode no --dir {work} --dbfilename {a}.rdb --repl-diskless-sync-delay 0".split()
+                      + ["--save", ""] + ["--replicaof", places[0], "6379"] * (a != places[0])) for a in places]
+    wait_for(lambda: subprocess.run([f"{name}-cli", "-h", places[0], "info"], capture_output=True).stdout.count(b"state=online") == count - 1)
     return servers
 
 
@@ -163,6 +172,68 @@ def kv() -> None:
                 row(label, "us CPU", ours, "consul", cost_us(clusters["consul"], connections, method, "stale" if method == "GET" else ""), most)
             else:
                 row(label, "us CPU", ours)
+
+
+def import_file(server: Server, path: Path) -> None:
+    output(PROGRAM, "kv", "import", "--rpc-addr", f"{server.address}:7373", path)
+
+
+def write_keys(first: int, count: int) -> Path:
+    path = work / "keys.jsonl"
+    path.write_text("".join(f'{{"key":"{key(i)}","value":"{b64(os.urandom(32).hex())}"}}\n' for i in range(first, first + count)))
+    return path
+
+
+def await_keys(servers: list[Server], count: int) -> None:
+    for server in servers:
+        wait_for(lambda: json.loads(server.ask("GET", "/v1/store"))["store"]["entries"] >= count, 0.002)
+
+
+def burst() -> None:
+    """From the start of `kv import` with 2,000 keys until all agents have them. The floor is the import of one key."""
+    def import_ms(servers: list[Server], first: int, count: int) -> float:
+        path = write_keys(first, count)
+        began = time.monotonic()
+        import_file(servers[0], path)
+        await_keys(servers, first + count)
+        return (time.monotonic() - began) * 1e3
+
+    for size in 3, 5:
+        servers, floors, times = hearsay(size), [], []
+        for i in range(3 if IS_QUICK else 7):
+            time.sleep(3)  # the feeds of the last burst close
+            floors.append(import_ms(servers, 2001 * i, 1))
+            times.append(import_ms(servers, 2001 * i + 1, 2000))
+        row(f"2,000 keys reach {size} durable agents", "ms", median(times), "one key", median(floors), limit=500)
+        for server in servers:
+            server.process.kill()
+
+
+def replicate() -> None:
+    """CPU of three nodes for a pipelined write of a new key, in memory and without a cipher. It includes the gossip and the seals that follow."""
+    count, rounds = 100000, 1 if IS_QUICK else 3
+    agents = hearsay(3, "", has_key=False)
+    name = next((name for name in ("valkey", "redis") if shutil.which(f"{name}-server")), "")
+    servers = redis(name, 3) if name else []
+    time.sleep(3)
+
+    def our_us(first: int) -> float:
+        path, before = write_keys(first, count), cpu_s(agents)
+        import_file(agents[0], path)
+        await_keys(agents, first + count)
+        time.sleep(6)
+        return (cpu_s(agents) - before) * 1e6 / count
+
+    def their_us(first: int) -> float:
+        commands = "".join(f"*3\r\n$3\r\nSET\r\n$16\r\n{key(i)}\r\n$64\r\n{os.urandom(32).hex()}\r\n" for i in range(first, first + count))
+        before = cpu_s(servers)
+        output(f"{name}-cli", "-h", servers[0].address, "--pipe", text=commands)
+        for server in servers:
+            wait_for(lambda: int(output(f"{name}-cli", "-h", server.address, "dbsize")) == first + count)
+        return (cpu_s(servers) - before) * 1e6 / count
+
+    costs = [(our_us(i * count), their_us(i * count) if name else 1) for i in range(rounds)]
+    row("a write on three nodes", "us CPU", median(cost[0] for cost in costs), name, median(cost[1] for cost in costs), 3 if name else None)
 
 
 def start() -> None:
@@ -272,7 +343,7 @@ def packet() -> None:
     row("a ping or an ack", "instr.", (instructions(160) - instructions(60)) / (100 * 20 * 2), most=5500)
 
 
-BENCHMARKS = {function.__name__: function for function in (kv, start, watchers, answers, send, packet)}
+BENCHMARKS = {function.__name__: function for function in (kv, burst, replicate, start, watchers, answers, send, packet)}
 signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the servers end too
 resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
 with ExitStack() as stack:

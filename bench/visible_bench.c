@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * How long a put takes until half and until all of a cluster's agents show it (a watcher at each is told), and until the writer is
- * answered; median over several puts, each at another agent. In memory, with the default settings.
+ * answered; median over several puts, each at another agent. Among 3, 5 and 50 agents, in memory, with the default settings.
  */
 #include "bench/agents.h"
 #include "bench/clock.h"
@@ -50,13 +50,9 @@ static void put_and_watch(struct agents *a, struct rpc *writer, unsigned i, stru
     free(took);
 }
 
-int main(int argc, char **argv)
+static void measure(unsigned count, unsigned puts, unsigned settle_s, struct times *times)
 {
-    struct report_flags flags = report_begin("visible", argc, argv);
-    unsigned count = flags.is_quick ? 10 : 50, puts = flags.is_quick ? 11 : PUTS_MAX;
     struct agents a = {.kind = AGENTS_HEARSAY, .count = count, .has_store = true};
-    static struct times times;
-    char what[64];
     report_progress("agents meet");
     agents_gather(&a);
     struct rpc *writers = calloc(puts, sizeof *writers);
@@ -65,25 +61,46 @@ int main(int argc, char **argv)
     }
     for (unsigned i = 0; i < count; i++) {
         if (!rpc_watch(&a.at[i].rpc)) {
-            fprintf(stderr, "bench visible: an agent has no store\n");
-            return 1;
+            report_failure("an agent has no store");
         }
     }
+
     report_progress("they learn who has a store");
-    usleep(flags.is_quick ? 3000000 : 10000000);
+    sleep(settle_s);
     report_progress("puts");
     for (unsigned i = 0; i < puts; i++) {
-        put_and_watch(&a, &writers[i], i, &times);
+        put_and_watch(&a, &writers[i], i, times);
         rpc_close(&writers[i]);
     }
     free(writers);
     agents_stop(&a);
+}
+
+static void report_all(unsigned count, unsigned puts, struct times *times)
+{
+    char what[64];
+    snprintf(what, sizeof what, "all %u agents show a put", count);
+    report_limit(what, "ms", median(times->all, puts), 100);
+    report_value("the same, the slowest put", "ms", times->all[puts - 1]);
+    report_limit("agents that never showed a put", "", times->missed, 0);
+}
+
+int main(int argc, char **argv)
+{
+    struct report_flags flags = report_begin("visible", argc, argv);
+    unsigned count = flags.is_quick ? 10 : 50, puts = flags.is_quick ? 11 : PUTS_MAX;
+    for (unsigned few = 3; few <= 5; few += 2) {
+        struct times times = {0};
+        measure(few, puts, 3, &times);
+        report_all(few, puts, &times);
+    }
+
+    struct times times = {0};
+    char what[64];
+    measure(count, puts, flags.is_quick ? 3 : 10, &times);
     report_value("the writer is answered", "ms", median(times.answered, puts));
     snprintf(what, sizeof what, "half of %u agents show a put", count);
     report_value(what, "ms", median(times.half, puts));
-    snprintf(what, sizeof what, "all %u agents show a put", count);
-    report_limit(what, "ms", median(times.all, puts), 100);
-    report_value("the same, the slowest put", "ms", times.all[puts - 1]);
-    report_limit("agents that never showed a put", "", times.missed, 0);
+    report_all(count, puts, &times);
     return report_end();
 }
