@@ -198,7 +198,7 @@ void report_conclusion(const struct cluster_report *report, const struct report_
     } else {
         fprintf(out, "All nodes agree on members and tags from %.0f s on.\n", report->converged_s);
     }
-    fputs(report->behind_partition > 0 ? "Nodes declared members failed that were cut off from them, as they should. " : "", out);
+    fputs(report->behind_partition > 0 ? "Nodes that could not reach a member declared it failed, which is right. " : "", out);
     if (report->wrong == 0) {
         fputs("No member that ran and could be reached was declared failed.\n", out);
     } else {
