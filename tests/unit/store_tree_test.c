@@ -545,6 +545,35 @@ static void many_new_keys_find_their_places_at_once(void **state)
     order_deinit(&o);
 }
 
+static void batches_of_new_keys_grow_with_the_store(void **state)
+{
+    (void)state;
+    enum { COUNT = 1 << 21 };
+    struct entry **entries = malloc(COUNT * sizeof *entries);
+    uint32_t largest_batch = 0;
+    struct order o;
+    order_init(&o, &memory_system);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        uint32_t number = i * 2654435761u % COUNT;
+        struct entry *entry = entries[number] = calloc(1, sizeof *entry + 4);
+        entry->key_size = 4;
+        bytes_put_u32(entry->data, number);
+        assert_true(order_reserve(&o));
+        order_insert(&o, entry);
+        largest_batch = o.aside_count > largest_batch ? o.aside_count : largest_batch;
+    }
+    assert_in_range(largest_batch, 2 * ORDER_ASIDE, COUNT / 8);
+
+    for (uint32_t i = 1; i < COUNT; i++) {
+        assert_ptr_equal(order_find(&o, entry_key(entries[i - 1]), true), entries[i]);
+    }
+    order_deinit(&o);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        free(entries[i]);
+    }
+    free(entries);
+}
+
 /* They stay aside, and are found there; nothing is lost. */
 static void keys_are_listed_though_memory_is_out(void **state)
 {
@@ -652,6 +681,7 @@ int main(void)
         cmocka_unit_test(a_directory_made_ahead_holds_the_same),
         cmocka_unit_test(keys_are_listed_in_the_order_of_their_bytes),
         cmocka_unit_test(many_new_keys_find_their_places_at_once),
+        cmocka_unit_test(batches_of_new_keys_grow_with_the_store),
         cmocka_unit_test(keys_are_listed_though_memory_is_out),
         cmocka_unit_test(any_single_allocation_may_fail),
     };
