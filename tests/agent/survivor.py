@@ -2,6 +2,7 @@
 #
 # An agent restarts and reaches nobody: what it serves after 30 s, as doc/store.md says, and who still serves nothing.
 import json
+import shutil
 import signal
 import time
 from pathlib import Path
@@ -74,6 +75,14 @@ def a_survivor_serves_what_it_has(lab):
         assert a.run("kv", "get", key).strip() == "fast"
 
 
+def a_stored_mark_lets_a_survivor_serve(lab):
+    a = Machine(lab, "a", "eth0 lan 10.0.0.1/24")
+    shutil.copytree(Path(__file__).parent / "samples/services-6", a.data)
+    a.start_with_data(*FLAGS)
+    assert "app/mode" in a.run("kv", "backup", "--stale", "--timeout", "60s", "-")
+    assert "x-consul-knownleader: false" in consul(a, KEYS)[1].lower()
+
+
 def a_new_store_is_not_served(lab):
     a, b = pair_with_data(lab)
     b.stop(signal.SIGKILL)
@@ -102,4 +111,5 @@ def data_on_trial_is_not_served(lab):
     expect_no_stale_answers(a)
 
 
-TESTS = [a_survivor_serves_what_it_has, a_new_store_is_not_served, an_evicted_agent_serves_nothing_after_a_restart, data_on_trial_is_not_served]
+TESTS = [a_survivor_serves_what_it_has, a_stored_mark_lets_a_survivor_serve, a_new_store_is_not_served,
+         an_evicted_agent_serves_nothing_after_a_restart, data_on_trial_is_not_served]

@@ -16,6 +16,7 @@
 #include "core/base/bytes.h"
 #include "driver/storage/storage.h"
 #include <hearsay/hearsay.h>
+#include <hearsay/services.h>
 
 #include <dlfcn.h>
 #include <stdio.h>
@@ -272,6 +273,30 @@ static void what_the_first_release_wrote_opens_completely(void **state)
     storage_close(s);
 }
 
+static void describe_weights(void *context, const struct hearsay_entry *e)
+{
+    struct hearsay_service_weights weights = hearsay_service_decode_weights(e->value);
+    text_printf(context, "%.*s:%u,%u,%d ", (int)e->key.size, (const char *)e->key.data, weights.passing, weights.warning,
+                weights.is_standby);
+}
+
+static void stored_services_keep_their_weights(void **state)
+{
+    (void)state;
+    char command[512];
+    struct text found = {0};
+    snprintf(command, sizeof command, "cp '%s/services-6/store.db' '%s/store.db' && chmod u+w '%s/store.db'", SAMPLES, folder, folder);
+    assert_int_equal(system(command), 0);
+
+    struct storage *s = open_it(folder);
+    assert_true(storage_load(s, describe_weights, &found, error, sizeof error));
+    assert_non_null(strstr(found.data, "_service/a/heavy:99,2,0 "));
+    assert_non_null(strstr(found.data, "_service/a/spare:1,1,1 "));
+    assert_non_null(strstr(found.data, "_service/a/plain:1,1,0 "));
+    text_deinit(&found);
+    storage_close(s);
+}
+
 static void load_into_node(void *node, const struct hearsay_entry *entry)
 {
     assert_int_equal(hearsay_store_load(node, entry), HEARSAY_OK);
@@ -347,6 +372,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_was_deleted_is_remembered_for_a_while, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(a_file_shrinks_step_by_step, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(what_the_first_release_wrote_opens_completely, make_folder, remove_folder),
+        cmocka_unit_test_setup_teardown(stored_services_keep_their_weights, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(versions_in_the_year_10889_are_mended_once, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(a_power_failure_at_any_moment_of_the_first_start_does_no_harm, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(a_refused_write_stays_refused_after_a_crash, make_folder, remove_folder),
