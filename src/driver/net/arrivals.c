@@ -13,7 +13,7 @@ uint64_t arrivals_count_refused(const struct hearsay_node *node)
            c->drop_unknown_type + c->drop_malformed + c->drop_not_for_us + c->drop_stream_bad + c->drop_foreign + c->drop_network;
 }
 
-static bool has_company(const struct hearsay_node *node)
+bool arrivals_has_company(const struct hearsay_node *node)
 {
     struct hearsay_member member;
     for (size_t position = 0; hearsay_next_member(node, &position, &member);) {
@@ -33,7 +33,7 @@ static bool is_from_self(const struct arrival_path *path, uint16_t own_port)
 bool arrivals_note(struct own_address *own, const struct hearsay_node *node, const struct arrival_path *path, uint16_t own_port,
                    uint64_t now)
 {
-    if (is_from_self(path, own_port) || !has_company(node)) {
+    if (is_from_self(path, own_port) || !arrivals_has_company(node)) {
         return false;
     }
 

@@ -11,6 +11,8 @@
 
 /* It grows with each input that no member would send. */
 uint64_t arrivals_count_refused(const struct hearsay_node *node);
+/* Does the node know another living member? */
+bool arrivals_has_company(const struct hearsay_node *node);
 /* Call it after an input that was not refused. Returns true if the sender is a peer that the node has dialled from another address. */
 bool arrivals_note(struct own_address *own, const struct hearsay_node *node, const struct arrival_path *path, uint16_t own_port,
                    uint64_t now);
