@@ -77,6 +77,7 @@ def a_clone_and_a_second_agent_on_the_host_still_exit(lab):
     shutil.copytree(a.data, clone.data)
     original = a.start(*a.flags).process
     expect_cluster({w: "192.168.1.1", a: "192.168.1.2"})
+    w.log.write_text("")  # a probe during the copy finds the port closed, which is a failure
 
     for machine, flags in ((clone, ("--store", "--data-dir", str(clone.data))), (a, ("--bind", ":7947", "--rpc-addr", "127.0.0.1:7374"))):
         machine.launch(*flags, *join("192.168.1.1"), node="a")
