@@ -126,6 +126,48 @@ def the_handler_of_an_item_restarts_its_agent(stage: Stage) -> None:
     assert words(stage.work / "got") == ["upgrade", "end", "next"]
 
 
+def a_script_that_ends_after_it_has_asked_for_the_stop_still_counts(stage: Stage) -> None:
+    got = stage.work / "got"
+    script = f"echo $SERF_EVENT >>{got}; [ $SERF_EVENT = query ] || exit 0; {gate(stage, 'go')}; kill $PPID; sleep .05; echo bye"
+    a = Agent(stage, "a", 1, "--event-handler", "query:halt,user:next=" + script).start()
+    query = stage.enter_context(subprocess.Popen([sys.argv[1], "query", "--rpc-addr", f"{a.ip}:7373", "--timeout", "90s", "halt"],
+                                                 stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True))
+    stage.callback(query.kill)
+    within("the script waits", got.exists)
+    a.run("event", "--coalesce=false", "next")
+    (stage.work / "go").touch()
+    assert a.process.wait() == 0
+    assert "bye" in query.communicate()[0]
+    assert words(got) == ["query", "user"]
+
+
+def a_handler_leaves_through_a_client_of_serf_and_cleans_up(stage: Stage) -> None:
+    """Without SERF_EVENT, the command sends nothing but Serf's request. The supervisor would kill the script."""
+    script = f"env -u SERF_EVENT {sys.argv[1]} leave --rpc-addr {NET}.1:7373 && touch {stage.work}/cleaned"
+    a = Agent(stage, "a", 1, "--event-handler", "user=" + script).start(HEARSAY_KILL_MODE="mixed")
+    a.call("event", "--coalesce=false", "retire")
+    assert a.process.wait() == 0
+    assert (stage.work / "cleaned").exists()
+
+
+def a_script_that_hangs_holds_up_only_its_own_handler_after_a_restart(stage: Stage) -> None:
+    got = stage.work / "got"
+    a = Agent(stage, "a", 1, "--data-dir", str(stage.work / "data"),
+              "--event-handler", f"user:hang=name=$(cat); echo $name >>{got}; {gate(stage, 'go')}; echo end-$name >>{got}",
+              "--event-handler", f"user:ping=echo ping >>{got}", "--event-handler", f"member-join=cut -f1 >>{stage.work}/joined").start()
+    for name in "one", "two":
+        a.run("event", "--coalesce=false", "hang", name)
+    within("the script hangs", lambda: words(got))
+    a.stop(signal.SIGKILL)
+
+    a.start().run("event", "--coalesce=false", "ping")
+    Agent(stage, "b", 2, "--join", a.ip).start()
+    within("the other handlers run", lambda: "ping" in words(got) and "b" in words(stage.work / "joined"))
+    (stage.work / "go").touch()
+    within("the next script runs", lambda: "end-two" in words(got))
+    assert words(got) == ["one", "ping", "end-one", "two", "end-two"]
+
+
 def supervised(stage: Stage) -> Agent:
     """The script for `upgrade` notes its session and waits for the file `go`. Its trap takes a moment."""
     work = stage.work
@@ -194,6 +236,16 @@ def stored_notes_tell_what_has_run(stage: Stage) -> None:
     assert sorted(words(got)) == ["missed", "two"]
 
 
+def a_stored_marker_tells_which_handler_has_had_an_item(stage: Stage) -> None:
+    """The first handler succeeded after its agent had been killed. The marker's name has a hash of that handler's line."""
+    folder, got = stage.work / "items/.hearsay", stage.work / "got"
+    shutil.copytree(Path(__file__).parent / "../items/samples/folder-6", folder)
+    Agent(stage, "a", 1, "--items-dir", str(folder.parent), "--event-handler", 'item:app=[ -z "$GATE" ] || . "$GATE"; echo one >>"$GOT"',
+          "--event-handler", 'item=echo two >>"$GOT"').start(GOT=str(got), GATE="")
+    within("the item is installed", lambda: not [*folder.glob("*.pending"), *folder.glob("*.handled-*")])
+    assert words(got) == ["two"] and words(folder.parent / "app") == ["app"]
+
+
 def a_script_has_all_its_input_after_the_agent_has_ended(stage: Stage) -> None:
     work, size = stage.work, 500_000
     (work / "payload").write_bytes(b"x" * (size - 1) + b"\n")
@@ -236,6 +288,8 @@ def a_program_leaves_while_a_seed_is_silent(stage: Stage) -> None:
 
 play([docker_stops_an_agent_with_a_long_and_an_overloaded_handler, a_handler_restarts_its_agent, a_handler_restarts_an_agent_without_files,
       a_handler_kills_its_agent_and_starts_it, a_handler_lets_its_agent_leave_and_starts_it, the_handler_of_an_item_restarts_its_agent,
+      a_script_that_ends_after_it_has_asked_for_the_stop_still_counts, a_handler_leaves_through_a_client_of_serf_and_cleans_up,
+      a_script_that_hangs_holds_up_only_its_own_handler_after_a_restart,
       a_new_agent_starts_as_soon_as_the_leave_returns, a_handler_waits_for_a_supervisor_that_kills_it,
       a_script_that_each_stop_kills_runs_twice_at_most, stored_notes_tell_what_has_run, a_script_has_all_its_input_after_the_agent_has_ended,
-      a_memberlist_agent_moves_after_its_failure, a_program_leaves_while_a_seed_is_silent])
+      a_stored_marker_tells_which_handler_has_had_an_item, a_memberlist_agent_moves_after_its_failure, a_program_leaves_while_a_seed_is_silent])

@@ -11,8 +11,6 @@
 
 #include "agent/handlers/handler.h"
 
-#define SURVIVORS_NOTES_BYTES 32768
-
 /* What the last agent and its script made of an event. */
 enum survivor_fate {
     FATE_OPEN,   /* nothing is known, so the script runs */
@@ -31,8 +29,7 @@ void survivors_forget_install(const struct handler *r, const struct errand *e);
 
 /* Tells the next agent the fate of e, unless its script still reaches its end. fate is FATE_KILLED or FATE_MISSED. */
 void survivors_note(const struct handler *r, const struct errand *e, enum survivor_fate fate);
-/* Reads the notes and removes them. */
-void survivors_take_notes(const struct handlers *h, char notes[SURVIVORS_NOTES_BYTES]);
-enum survivor_fate survivors_fate(const char *notes, const struct handler *r, const struct errand *e);
+enum survivor_fate survivors_fate(const struct handler *r, const struct errand *e);
+void survivors_clear_notes(const struct handlers *h);
 
 #endif

@@ -3,7 +3,7 @@
  * The one order in which the agent ends, for a restart, a leave or a failure. With the default settings it fits into the 10 s that Docker
  * allows:
  *  1. It becomes unready and saves its files. The node still answers, and a leave runs alongside the next two steps.
- *  2. Waiting handlers run and scripts finish, for up to 7 s. The agent does not wait for a script that has asked for the stop.
+ *  2. Waiting handlers run and scripts finish, for up to 7 s. A script that has asked for the stop gets only 1 s.
  *  3. Scripts that still run go on by themselves. If they cannot outlive the agent, they get SIGTERM and 1.5 s for their traps.
  *  4. AGENT_STOPPING: the parts save and close, and the node last. Only then does a client hear that its leave is over.
  */
@@ -16,7 +16,8 @@ struct ending {
     struct agent *agent;
     struct dispatch *dispatch;
     uint64_t leave_limit_ms; /* the longest that a leave may take */
-    uint64_t not_before_ms;  /* on the loop's clock */
+    uint64_t began_ms;       /* on the loop's clock */
+    uint64_t not_before_ms;  /* the same */
     bool is_leave_over;
 };
 
