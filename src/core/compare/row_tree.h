@@ -25,7 +25,7 @@ struct walk row_tree_walk(struct row_tree *tree, uint32_t salt);
 struct hearsay_range row_tree_range(const struct row_tree *tree, struct walk_node node);
 /* The smallest node that contains the tree's range. */
 struct walk_node row_tree_top(const struct row_tree *tree);
-/* Has the last scan found other rows than the sums say? */
+/* Do the rows of the last scan contradict the sums? */
 bool row_tree_is_stale(const struct row_tree *tree);
 
 #endif

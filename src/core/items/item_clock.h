@@ -32,7 +32,7 @@ uint64_t item_clock_own_ms(const struct item_clock *c, uint64_t host_now);
 uint64_t item_clock_latest_ms(const struct item_clock *c, uint64_t host_now);
 /* Returns the median if there are at least two clocks and most of them agree, and otherwise 0. */
 uint64_t item_clock_majority_ms(const struct item_clock *c, uint64_t host_now);
-/* True for some seconds after met_at, while fewer than two members, and fewer than `others`, have told their clocks. */
+/* Does the node still wait for clocks? It waits for 3 s after met_at, until two members, or all `others`, have told theirs. */
 bool item_clock_is_asking(const struct item_clock *c, uint64_t host_now, uint32_t others);
 /* See hearsay_item_time. */
 enum hearsay_item_clock item_clock_time(const struct item_clock *c, uint64_t host_now, uint32_t others, uint64_t *unix_ms);

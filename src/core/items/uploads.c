@@ -10,7 +10,7 @@
 #define OF_ONE_ITEM 8
 #define OF_ONE_MEMBER 4
 #define DEAD_ENDS_MAX 2 /* we serve few members that withhold the item at once, so that each gets it whole and can pass it on sooner */
-#define SMALL_PIECES 2  /* an item of this size is sent before a refusal would arrive */
+#define SMALL_PIECES 2  /* we never refuse a withholding member so small an item, because sending it takes no longer */
 #define WINDOW_LEAST 2
 #define QUEUE_TARGET_US 10000u
 #define OVERDUE_US 100000u

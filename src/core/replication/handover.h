@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * Fetches a peer's notes about deleted keys (store/notes.h), so that they outlive the replacement of all machines. Notes are in no tree.
- * A peer's standing has their digest. If it differs from ours, we read the peer's notes page by page, in several lanes at once. One
- * datagram asks and one answers, and the peer keeps no state. Notes expire at slightly different times on each node, so handovers become
- * rarer the longer a node runs.
+ * A peer's standing (standing.h) carries the digest of its notes. If it differs from ours, we read the peer's notes page by page, in
+ * several ranges (lanes) at once. One datagram asks and one answers, and the peer keeps no state. Notes expire at slightly different times
+ * on each node, so handovers become rarer the longer a node runs.
  */
 #ifndef HEARSAY_REPLICATION_HANDOVER_H
 #define HEARSAY_REPLICATION_HANDOVER_H
@@ -26,12 +26,15 @@ struct handover {
     bool is_awaited;        /* our store is not complete before this handover ends */
     uint64_t written;       /* the notes are on the disk once so many writes have left its queue */
     uint32_t disk_failures; /* of the replica, when it began: a later one may have lost notes */
-    uint64_t second_at;     /* since this attended time ... */
-    uint32_t pages;         /* ... we asked for or answered so many pages */
+    uint64_t second_at;     /* the attended time at which the present second began */
+    uint32_t pages;         /* how many pages we have asked for or answered in that second */
 };
 
 void handover_init(struct handover *h, struct exchange *exchange);
-/* The peer has told its standing. is_news: for the first time since it started. is_starting: we have not proved to be complete yet. */
+/*
+ * The peer has told its standing. is_news: its date (standing.c) has changed, or is its first. is_starting: our store is not known to be
+ * complete yet, so it waits for this handover.
+ */
 void handover_on_standing(struct handover *h, struct turn *turn, uint32_t peer, bool is_news, bool is_starting);
 void handover_on_message(struct handover *h, struct turn *turn, uint32_t peer, const struct store_message *m);
 /* Repeats open questions. */

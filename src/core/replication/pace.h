@@ -8,10 +8,10 @@
 #include "core/store/replica.h"
 
 #define PACE_HOLD_US UINT64_C(2000000)
-#define PACE_DEBT_MAX_US 1000000u /* a node that owes more answers "busy" */
+#define PACE_DEBT_MAX_US 1000000u /* a node answers "busy" while free_at lies further ahead than this */
 
 struct pace {
-    uint64_t free_at;    /* until then repair has cost more than it may */
+    uint64_t free_at;    /* repair has used up its budget until this instant */
     uint64_t hold_began; /* when a repair last began to hold the tree still */
 };
 

@@ -15,7 +15,7 @@
 /*
  * Queues a copy of the message, which starts with its type byte. At most queue_max messages wait; the rest are dropped and counted.
  * from: the member that sent it to us and gets no first copy back; NULL if the message is ours.
- * life: identifies the sender's sequence; 0 if the message has no number.
+ * life: identifies the sender's sequence; 0 if the message has no number. The caller passes 1 for a numbered query.
  * event: NULL for a query, which is not repeated.
  */
 void event_flow_add(struct event_flow *f, struct turn *turn, const struct serf_user_event *event, struct hearsay_bytes message,
@@ -25,7 +25,7 @@ void event_flow_greet(const struct membership *b, struct turn *turn);
 void event_flow_on_timer(struct event_flow *f, struct membership *b, struct turn *turn);
 /* Runs one round of repeats. It drops the events that are too old to be recognised as duplicates at the Lamport time `clock`. */
 void event_flow_on_repeat(struct event_flow *f, struct membership *b, struct turn *turn, const struct history *history, uint64_t clock);
-/* Makes the timer fire at this instant, unless it is set. */
+/* Sets the timer for sending to this instant. A timer that is already set keeps its time. */
 void event_flow_wake(struct event_flow *f, struct turn *turn, uint64_t at);
 
 #endif

@@ -47,7 +47,7 @@ void event_start_on_journal(struct event_start *start, int64_t joined_at);
 /* See hearsay_restore_clock and hearsay_restore_downtime. */
 void event_start_on_clock(struct event_start *start, const struct turn *turn, uint64_t clock, uint32_t age_ms);
 void event_start_on_downtime(struct event_start *start, int64_t stopped_at);
-/* Moves the start back by `ms`, because our clock may have missed that much time. */
+/* Moves the start back by `ms`, because the host's clock may have stood still for that long. */
 void event_start_on_lost_time(struct event_start *start, uint64_t ms);
 /* Moves the start forward to `until`, because the node can no longer tell earlier events from repeats. */
 void event_start_forget_until(struct event_start *start, int64_t until);

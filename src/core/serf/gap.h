@@ -55,7 +55,7 @@ static inline bool gap_has_answered(const struct gap *gap, uint32_t slot)
     return (gap->lacking[slot % GAP_SAMPLE / 64] >> slot % 64 & 1) != 0;
 }
 
-/* Notes that the member lacks the message. Returns false if it has said so before. */
+/* Notes that the member lacks the message. Returns false if it, or a member that shares its bit in `lacking`, has said so before. */
 bool gap_note_answer(struct gap *gap, uint32_t slot);
 
 #endif

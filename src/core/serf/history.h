@@ -23,9 +23,8 @@
 
 enum history_kind { HISTORY_EVENTS, HISTORY_NOTICES, HISTORY_LARGE, HISTORY_KINDS };
 
-#define HISTORY_LARGE_HEAD                                                                                                                 \
-    9 /* a large event begins with a unique number (8 bytes) and the size of its name (1); name and payload follow                         \
-       */
+/* A large event begins with a unique number (8 bytes) and the size of its name (1 byte). The name and the payload follow. */
+#define HISTORY_LARGE_HEAD 9
 
 struct history_entry {
     struct history_entry *newer; /* the next to arrive, from any sender */
@@ -75,7 +74,7 @@ struct history {
 
 void history_init(struct history *h, enum history_kind kind, struct sketch *sketch);
 void history_deinit(struct history *h, const struct hearsay_allocator *memory);
-/* Call it when the node learns of another member. */
+/* The node has learned of another member. The first such call fixes from when on events concern it (event_start.h). */
 void history_on_member(struct history *h, const struct turn *turn);
 /* A former run became a member at this host time. */
 void history_restore_join(struct history *h, int64_t at);
@@ -117,7 +116,10 @@ void history_put_position(const struct history *h, const struct turn *turn, cons
  * gone further. Returns false if memory is out.
  */
 bool history_restore(struct history *h, struct turn *turn, const struct repair_position *position, bool is_own, bool is_exact);
-/* Returns the life that came before a restored one under the same name, or 0. A copied disk holds such lives of another member. */
+/*
+ * Returns the restored life that came before this one, or 0. For our latest life, that is our own former one. For any other, it is the
+ * latest earlier life under the same name; a disk that was copied from another member holds such lives.
+ */
 uint64_t history_restored_before(const struct history *h, const struct history_sender *s);
 
 struct history_sender *history_find(const struct history *h, uint64_t life);

@@ -17,7 +17,7 @@ void history_expiry_review(struct history *h, const struct turn *turn, uint32_t 
 {
     h->reviewed_at = history_host_time(turn, 0);
     h->needed_from[1] = h->needed_from[0];
-    h->needed_from[0] = history_host_time(turn, away_ms) - HISTORY_MINUTE_US; /* the member was away before anybody noticed */
+    h->needed_from[0] = history_host_time(turn, away_ms) - HISTORY_MINUTE_US; /* a member fails some time before we notice */
 }
 
 static bool is_expired(const struct history *h, const struct turn *turn, const struct history_entry *e)

@@ -94,7 +94,10 @@ void unnumbered_drop_told(struct event_flow *f, struct turn *turn, uint64_t cloc
     }
 }
 
-/* In a large cluster few nodes know that a member takes no offers. So its predecessors find out, and send it the copies. */
+/*
+ * In a large cluster few nodes know which members take no offers. So each node asks its successors with the first repeat, and sends the
+ * later repeats as copies to those that have not said that they take offers.
+ */
 static void repeat_to_links(const struct event_flow *f, const struct ring_load *load, const struct membership *b, struct turn *turn)
 {
     for (uint32_t i = 0; i < f->links.count; i++) {

@@ -46,7 +46,7 @@ void rebuild_mark(struct set_rebuild *r, struct hearsay_range range, enum rebuil
 void rebuild_patrol(struct set_rebuild *r, uint64_t elapsed_ms, uint64_t period_ms);
 /* Begins the most urgent scan, unless one is running. Returns true if r->scan waits for a page. */
 bool rebuild_advance(struct set_rebuild *r);
-/* Takes the page, as far as the position `last`. */
+/* Takes the rows that the program has listed for the scan's page, which ends at the position `last`. */
 hearsay_err rebuild_take(struct set_rebuild *r, uint64_t last, const struct hearsay_row *rows, size_t count);
 /* Has everything with REBUILD_FIRST been listed? */
 bool rebuild_is_ready(const struct set_rebuild *r);

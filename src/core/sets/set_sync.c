@@ -248,7 +248,10 @@ static hearsay_err take_answer(struct set_sync *s, const struct hearsay_set_requ
     return err;
 }
 
-/* Tells the peer that a row has failed, so that this sync proves nothing. It names the row if our own program has just been told of it. */
+/*
+ * Tells the peer that a row has failed, so that neither side settles a moment by this sync. The message names the row only if we have just
+ * reported it to our own program, which limits the rate of the peer's reports too.
+ */
 static bool send_flaw(struct set_sync *s, struct turn *turn)
 {
     uint8_t body[9] = {(uint8_t)s->request.type};

@@ -4,8 +4,9 @@
  * its rows at those positions, and waits until they are merged before it goes on. So one message is under way at a time, and the slower
  * program sets the pace.
  *
- * A set begins no further sync while one is new, brings rows, or waits for our own program. So rows arrive only once, and a slow peer holds
- * nobody else up. A set refuses a caller by closing its stream, and calls back.
+ * A set begins no further sync while one has just begun, has just brought rows, or waits for our own program, so that two peers do not send
+ * the same rows. A sync that waits for its peer blocks no other, so a slow peer holds nobody else up. A set refuses a caller by closing its
+ * stream, and calls back.
  */
 #ifndef HEARSAY_SETS_SET_SYNC_H
 #define HEARSAY_SETS_SET_SYNC_H

@@ -7,7 +7,9 @@
 
 #include "core/store/replica.h"
 
-/* Nothing that we sealed, purged or found equal may lie ahead of the clock, or it would stay so until that date. Entries are not touched.
+/*
+ * Moves the sealed epoch, the purge line and the epochs of equality back if they lie ahead of the clock. Otherwise they would stand still
+ * until the clock reached them. The entries stay unchanged.
  */
 void wrong_clock_follow(struct replica *s, const struct turn *turn);
 /* With a clock in 1970, 0.3.0 moved versions to before that year, and they wrapped around to the year 10889. Their true dates are lost.

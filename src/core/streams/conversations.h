@@ -42,22 +42,25 @@ struct conversation {
     const struct purpose *purpose; /* NULL = the other side began, and we answer */
     enum stage stage;
     struct hearsay_address address;
-    /* The member on the other side, held in the pool. On an inbound link it is NULL until the hello. JOIN: who had the address before. */
+    /*
+     * The member on the other side, held in the pool. On an inbound link it is NULL until the listener sets it. In a join it is the member
+     * that had the address before, or NULL.
+     */
     const struct identity *target;
     struct stream_reader reader;
-    uint32_t ticket;                  /* JOIN */
+    uint32_t ticket;                  /* of the join to which the conversation belongs */
     bool is_acked;                    /* the target has just answered a ping by its name */
-    bool was_lone;                    /* JOIN: the first look found an unknown node that had met nobody */
-    bool has_asked;                   /* JOIN: their list had no cluster id, so we have asked its members for one */
-    bool only_asks;                   /* EXCHANGE: we fetch their list without sending ours */
-    bool is_looking;                  /* JOIN, MEET: this stream only checks which cluster answers */
+    bool was_lone;                    /* in a join: the first look found an unknown node that had met nobody */
+    bool has_asked;                   /* in a join: the seed's list had no cluster id, so we have asked its members for one */
+    bool only_asks;                   /* in a state sync: we fetch their list without sending ours */
+    bool is_looking;                  /* in a join or a heal: this stream only checks which cluster answers */
     uint64_t began_at, trusted_until; /* host time; see cluster_check_trust */
     uint64_t patience_us;             /* how long the last look took, or else the first connection */
     uint32_t attempts;
-    size_t place;                         /* JOIN: the index in the list of addresses */
-    uint32_t sequence;                    /* PING */
-    bool is_merged;                       /* MEET: the first exchange is over */
-    struct frames frames;                 /* LINK, and answers that turned out to be links */
+    size_t place;                         /* in a join: the index in its list of addresses */
+    uint32_t sequence;                    /* of the ping whose ack we wait for */
+    bool is_merged;                       /* in a heal: the first exchange is over */
+    struct frames frames;                 /* of a link, whichever side has opened it */
     const struct link_listener *listener; /* of the frames; NULL until the first one arrived on an inbound link */
     uint64_t queued, unsent;              /* bytes of frames in the outbox, and at the host */
     bool was_full;                        /* the link was full, and resumes when it has room */
@@ -67,7 +70,7 @@ struct conversation {
     bool is_held;   /* see conversation_hold */
     bool is_exempt; /* see conversation_exempt */
     bool is_open;   /* has a stream, so it is counted and must be closed */
-    bool is_member; /* ANSWER: it comes from a member's host; we look this up only when streams are scarce */
+    bool is_member; /* the inbound stream comes from a member's host; we look this up only when streams are scarce */
 };
 
 void conversations_deinit(struct streams *s, struct hearsay_pool *pool, const struct hearsay_allocator *memory);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Decides who gets an inbound stream when they are scarce, so that non-members cannot lock members out. The last eighth is reserved for
- * members. A non-member loses its stream to a new one if it has asked for nothing, or if its host holds more streams than the other's.
+ * members. Once the rest is taken, a new non-member gets the stream of the oldest one, if that has had a second for its request, or if its
+ * host holds at least two streams more than the newcomer's host.
  */
 #ifndef HEARSAY_STREAMS_STREAM_SLOTS_H
 #define HEARSAY_STREAMS_STREAM_SLOTS_H
