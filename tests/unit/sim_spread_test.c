@@ -203,7 +203,7 @@ static void the_picture_is_whole(void **state)
     char *text = NULL;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
-    spread_plot_write(out, &run, 1);
+    spread_plot_write(out, &run, 1, 1);
     fclose(out);
     assert_non_null(strstr(text, "class=\"curve c0\" points=\""));
     assert_non_null(strstr(text, "class=\"theory c0\" points=\""));
