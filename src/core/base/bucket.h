@@ -23,7 +23,7 @@ static inline void bucket_charge(uint64_t *full_at, uint64_t now, uint64_t cost_
     *full_at = (*full_at > now ? *full_at : now) + cost_us;
 }
 
-/* Takes tokens if the bucket has them. */
+/* Takes the whole cost if the bucket has any tokens left, so one large cost may overdraw it. */
 static inline bool bucket_take(uint64_t *full_at, uint64_t now, uint64_t cost_us, uint64_t burst_us)
 {
     if (bucket_ready_at(*full_at, burst_us) > now) {

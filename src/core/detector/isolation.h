@@ -24,7 +24,7 @@ struct controls {
 struct isolation {
     enum own_link link;
     struct controls controls; /* the last round */
-    bool was_unanswered;      /* the last round that missed had no answer at all */
+    bool was_unanswered;      /* the last round with too few answers had none at all */
     uint64_t heard_at;        /* the start of the last round that got enough answers */
     uint64_t began_at;        /* of the present isolation */
     uint64_t ended_at;        /* of the last isolation; a ping sent before then may never have arrived */

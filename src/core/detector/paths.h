@@ -46,7 +46,10 @@ struct paths {
 };
 
 void paths_deinit(struct paths *p, const struct hearsay_allocator *memory);
-/* Both return NULL without an entry or without memory. An entry stays in place until one is added or removed. */
+/*
+ * paths_find returns NULL if the member has no entry. paths_add creates a missing one, and returns NULL if memory is out. The pointers are
+ * valid until an entry is added or removed.
+ */
 struct path *paths_find(const struct paths *p, uint32_t slot);
 struct path *paths_add(struct paths *p, struct turn *turn, uint32_t slot);
 /* The slot is free for another member. */

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * The table of admission, which keeps the whole decision in one place. The node believes a member. An unknown sender gets an ack,
- * because it may have just joined. A sender that mistakes us for one of its own members gets none, so that it notices that its member is
- * gone.
+ * The table of admission, which keeps the whole decision in one place. An open node believes a member. It gives an unknown sender an ack,
+ * because that one may have just joined. A sender that mistakes us for one of its own members gets none, so that it notices that its member
+ * is gone. A closed node believes nobody, but answers every ping without an accusation, even a foreign one. A refused node answers only a
+ * ping that names no sender, such as an inspector's.
  */
 #include "core/lifecycle/admission.h"
 

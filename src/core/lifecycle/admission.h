@@ -20,7 +20,7 @@ enum admission_sender {
 
 enum admission_message {
     ADMIT_PING,
-    ADMIT_ACCUSING_PING, /* it comes with a suspicion of this node */
+    ADMIT_ACCUSING_PING, /* a ping and one suspicion, which is usually of this node (part_is_accusing_ping) */
     ADMIT_INDIRECT_PING,
     ADMIT_MARK,
     ADMIT_OTHER, /* it names no sender; a ping or a mark earlier in the datagram has done that */

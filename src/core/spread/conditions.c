@@ -9,11 +9,11 @@
 #define OLDER_PEER_US 60000000U
 #define MISSED_US 60000000U
 #define LOSSY_PROBES 10       /* a loss counts for so many probe intervals */
-#define USUAL_PACKET_RATE 200 /* at this eager_packets_per_second, event_bytes_per_second alone paces events */
+#define USUAL_PACKET_RATE 200 /* a lower eager_packets_per_second sets WHEN_LOW_RATE, so that this rate paces events */
 #define LARGE_CLUSTER 200     /* a smaller crowd meets sooner if all joins are gossiped */
 #define CROWD_WINDOW_US 1000000U
-#define CROWD_CALM_US 400000U   /* a crowd is over when nobody has joined for so long … */
-#define CROWD_MOST_US 10000000U /* … or when it has lasted for so long */
+#define CROWD_CALM_US 400000U   /* a crowd is over when nobody has joined for so long */
+#define CROWD_MOST_US 10000000U /* joins prolong a crowd only for so long; once it has ended, further joins may start a new one */
 
 static unsigned conditions_of_options(const struct hearsay_options *options)
 {

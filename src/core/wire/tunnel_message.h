@@ -19,7 +19,9 @@ struct tunnel_hello {
 struct hearsay_bytes tunnel_message_write_hello(const struct tunnel_hello *hello, uint8_t room[TUNNEL_HELLO_BYTES]);
 bool tunnel_message_read_hello(struct hearsay_bytes message, struct tunnel_hello *hello);
 
-/* Begins the message if the buffer is empty. False without memory. */
+/*
+ * Appends a datagram, and begins the message if the buffer is empty. Returns false if memory is out, or the datagram exceeds 65,535 bytes.
+ */
 bool tunnel_message_add(struct buffer *message, struct hearsay_bytes packet);
 
 struct reader tunnel_message_open(struct hearsay_bytes message);
