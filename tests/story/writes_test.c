@@ -237,6 +237,22 @@ STORY(a_burst_keeps_the_pace_of_repair)
     expect_never_told(c, everyone, HEARSAY_MEMBER_SUSPECT, nobody);
 }
 
+STORY(a_slow_pace_of_repair_does_not_delay_the_writes_after_a_burst)
+{
+    start_store(c, 3, with_slow_repair);
+    write_keys(c, n1, 0, 5000);
+    advance(c, ms(300));
+
+    for (unsigned i = 1; i <= 20; i++) {
+        char last[16];
+        struct hearsay_entry entry;
+        write_keys(c, n1, 5000 * i, 50);
+        advance(c, ms(30));
+        (void)snprintf(last, sizeof last, "key/%06u", 5000 * i + 49);
+        expect(c, hearsay_get(host_of(c, n2)->node, bytes_of_string(last), &entry), "n2 has batch %u within 30 ms", i);
+    }
+}
+
 static void with_two_sites(struct story *c, struct hearsay_options *o, unsigned number)
 {
     static struct hearsay_tag tag;
@@ -281,6 +297,16 @@ STORY(beside_a_member_without_feeds_a_burst_still_reaches_the_others_at_once)
     start_store(c, 6, with_n3_like_an_older_member);
     write_keys(c, n1, 0, 1000);
     expect_entries_within(c, ms(100), everyone, 1000);
+}
+
+/* A feed needs one and a half round trips before its first entry arrives, and the goodbye needs half of one. */
+STORY(a_node_that_leaves_after_a_burst_hands_it_to_distant_peers)
+{
+    start_store(c, 5, with_store);
+    latency(c, ms(250), 0);
+    write_keys(c, n1, 0, 400);
+    leave(c, n1);
+    expect_entries_within(c, seconds(10), except(n1), 400);
 }
 
 /* ---- repair of many writes ---- */
