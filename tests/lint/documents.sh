@@ -3,11 +3,11 @@
 #
 # The documents tell the truth about names: documents.sh ROOT. Every path and every C name between backticks exists in the tree, every link
 # leads to a file and its heading, every `./dev COMMAND` and benchmark is one, every Debian package of ./dev is explained, and the README's figures are those of
-# doc/performance.md. Every source file that a comment names exists too, and doc/rpc.md has every request.
+# doc/performance.md. Every source file that a comment names exists too, and doc/reference/rpc.md has every request.
 # shellcheck disable=SC2086,SC2013,SC2016 # lists of files, of words without blanks; backticks of Markdown
 set -eu
 cd "$1"
-pages='README.md ARCHITECTURE.md HACKING.md CHANGELOG.md SECURITY.md doc/*.md'
+pages='README.md ARCHITECTURE.md HACKING.md CHANGELOG.md SECURITY.md doc/*.md doc/reference/*.md'
 code='src include tests/lib examples bench'
 status=0
 complain() {
@@ -44,8 +44,14 @@ for page in $pages; do # a link is relative to its page
             complain "a link leads to no heading: $link in $page"
     done
 done
+# The installed manual is doc/ alone.
+grep -n '](\.\./' doc/*.md && complain 'these links leave the installed manual'
+grep -n '](\.\./\.\./' doc/reference/*.md && complain 'these links leave the installed manual'
+for page in $(grep -rhoE 'doc/[a-z/-]*\.md' src/agent src/cli src/common include packaging | grep -v doc/hearsay/ | sort -u); do
+    [ -e "$page" ] || complain "the program or a package names no page: $page"
+done
 for request in $(sed -n 's/^    {"\([a-z-]*\)", \(true\|false\), .*/\1/p' src/agent/rpc/requests.c); do
-    grep -qF -e "\`$request\`" doc/rpc.md || complain "doc/rpc.md lacks the request $request"
+    grep -qF -e "\`$request\`" doc/reference/rpc.md || complain "doc/reference/rpc.md lacks the request $request"
 done
 sources=$(find $code tests -name '*.[ch]')
 for file in $(grep -rhE --include='*.[ch]' '^ \* |/\* ' $code | grep -oE '[ (][a-z][a-z0-9_/]*\.[ch]\b' | tr -d ' (' | sort -u); do

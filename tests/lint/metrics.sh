@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# doc/metrics.md lists what an agent with store and DNS serves: metrics.sh PROGRAM PAGE [--write]. --write prints the tables anew, between
+# doc/reference/metrics.md lists what an agent with store and DNS serves: metrics.sh PROGRAM PAGE [--write]. --write prints the tables anew, between
 # <!-- metrics PATTERN --> and <!-- end -->. Each metric goes into the first table whose pattern matches its name.
 program=$(realpath "$1") page=$(realpath "$2") mode=${3:-}
 # shellcheck disable=SC2034
@@ -38,5 +38,5 @@ awk '
 if [ "$mode" = --write ]; then
     cat "$work/page" >"$page"
 else
-    diff "$page" "$work/page" || fail 'the page has other metrics than the program; tests/lint/metrics.sh build/hearsay doc/metrics.md --write'
+    diff "$page" "$work/page" || fail 'the page has other metrics than the program; tests/lint/metrics.sh build/hearsay doc/reference/metrics.md --write'
 fi
