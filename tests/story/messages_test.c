@@ -464,6 +464,20 @@ STORY(a_reader_that_only_begins_and_ends_holds_is_not_flooded)
     expect_all_arrive(c, 9, 200);
 }
 
+STORY(short_holds_of_a_fast_reader_do_not_slow_its_sender)
+{
+    begin(c, 2, NULL);
+    latency(c, ms(40), 0);
+    send_many(c, n2, n1, 400, 8000);
+    for (unsigned i = 0; i < 60; i++) {
+        hold(c, n1, true);
+        advance(c, ms(2));
+        hold(c, n1, false);
+        advance(c, ms(23));
+    }
+    expect_received(c, n1, 400);
+}
+
 STORY(senders_give_up_on_a_reader_that_has_stopped)
 {
     begin(c, 3, NULL);
