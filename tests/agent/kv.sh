@@ -87,16 +87,16 @@ wrong 1 "$work/all is not a backup; use kv import" kv restore "$work/all"
 within "the short one has expired" not has short x
 { cat "$work/backup"; echo; } >"$work/edited" # a blank line, from an editor
 kv restore "$work/edited" >"$work/restored" 2>"$work/left_out" || fail "restore: $(cat "$work/left_out")"
-grep -q '1 entries of services were left out' "$work/left_out" && grep -q '1 entries have expired since' "$work/left_out" || fail "$(cat "$work/left_out")"
+grep -q '1 entry of services was left out' "$work/left_out" && grep -q '1 entry has expired since' "$work/left_out" || fail "$(cat "$work/left_out")"
 has n/1 x && has n/2 x && has later x && not has short x || fail "a restore brings back what the backup has"
-kv restore --exact "$work/backup" 2>/dev/null | grep -qx '1 other entries deleted' || fail "an exact restore"
+kv restore --exact "$work/backup" 2>/dev/null | grep -qx '1 other entry deleted' || fail "an exact restore"
 not has later x && has n/5000 x || fail "an exact restore deletes what the backup does not have, and no more"
 "$HEARSAY" service deregister --rpc-addr "$net.2:7373" web || fail "the service stays"
 
 # ---- what is refused ---------------------------------------------------------------------------------------------------------------
 bad() {
     printf '%s\n' '{"key":"fine","value":"eA=="}' '' "$1" '{"key":"after","value":"eA=="}' >"$work/bad"
-    wrong 1 "$work/bad, line 3: $2; 1 entries were put before" kv import "$work/bad"
+    wrong 1 "$work/bad, line 3: $2; 1 entry was put before" kv import "$work/bad"
 }
 bad '{"key":"k","value":"?"}' 'the value is not base64'
 bad '{"key":"k","value":"eA"}' 'the value is not base64'

@@ -17,6 +17,12 @@
 #define KV_VALUE_MAX (1u << 20)
 #define KV_UNSUPPORTED "this agent does not support the shared store: it is a Serf agent, or an older hearsay"
 
+/* The word that follows a number. */
+static inline const char *kv_entries(uint64_t count)
+{
+    return count == 1 ? "entry" : "entries";
+}
+
 struct kv_item {
     struct hearsay_bytes key, value; /* borrowed from the answer */
     uint64_t size, hlc, origin;

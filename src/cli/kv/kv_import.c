@@ -79,7 +79,7 @@ static void show_progress(const struct import *im, bool is_end)
         fprintf(stderr, "[%.*s%*s] %3u%%  ", (int)filled, "########################################", 40 - (int)filled, "",
                 filled * 100 / 40);
     }
-    fprintf(stderr, "%llu entries%s", (unsigned long long)im->puts.done, is_end ? "\n" : "");
+    fprintf(stderr, "%llu %s%s", (unsigned long long)im->puts.done, kv_entries(im->puts.done), is_end ? "\n" : "");
 }
 
 static void read_lines(struct import *im)
@@ -96,6 +96,11 @@ static void read_lines(struct import *im)
     }
 }
 
+static const char *entries_were(uint64_t count)
+{
+    return count == 1 ? "entry was" : "entries were";
+}
+
 /* What went wrong first, and how much was put nevertheless. */
 static int conclude(struct import *im, bool is_fine)
 {
@@ -104,21 +109,24 @@ static int conclude(struct import *im, bool is_fine)
         return command_fail(KV_UNSUPPORTED);
     }
     if (im->puts.is_broken && im->puts.wrong[0] == '\0') {
-        return done == 0 ? EXIT_FAILED : command_fail("%s: %llu entries were put before that", im->name, done);
+        return done == 0 ? EXIT_FAILED : command_fail("%s: %llu %s put before that", im->name, done, entries_were(done));
     }
     if (!is_fine || im->wrong[0] != '\0') {
         bool is_agent = im->puts.wrong[0] != '\0';
-        return command_fail("%s, line %llu: %s; %llu entries were put before", im->name,
-                            (unsigned long long)(is_agent ? im->puts.wrong_line : im->in->number), is_agent ? im->puts.wrong : im->wrong, done);
+        return command_fail("%s, line %llu: %s; %llu %s put before", im->name,
+                            (unsigned long long)(is_agent ? im->puts.wrong_line : im->in->number), is_agent ? im->puts.wrong : im->wrong, done,
+                            entries_were(done));
     }
     show_progress(im, true);
     if (im->services > 0) {
-        fprintf(stderr, "%llu entries of services were left out: agents write those of their own services\n", (unsigned long long)im->services);
+        fprintf(stderr, "%llu %s of services %s left out: agents write those of their own services\n", (unsigned long long)im->services,
+                kv_entries(im->services), im->services == 1 ? "was" : "were");
     }
     if (im->expired > 0) {
-        fprintf(stderr, "%llu entries have expired since and were left out\n", (unsigned long long)im->expired);
+        fprintf(stderr, "%llu %s left out\n", (unsigned long long)im->expired,
+                im->expired == 1 ? "entry has expired since and was" : "entries have expired since and were");
     }
-    printf("%llu entries %s\n", done, im->is_backup ? "restored" : "imported");
+    printf("%llu %s %s\n", done, kv_entries(done), im->is_backup ? "restored" : "imported");
     return EXIT_DONE;
 }
 

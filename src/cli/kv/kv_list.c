@@ -155,7 +155,7 @@ bool kv_await_complete(uint64_t timeout_ms, const char *outcome, bool *is_stale)
 static void show_progress(const struct listing *l, bool is_end)
 {
     if (l->is_terminal) {
-        fprintf(stderr, "\r%llu entries%s", (unsigned long long)l->count, is_end ? "\n" : "");
+        fprintf(stderr, "\r%llu %s%s", (unsigned long long)l->count, kv_entries(l->count), is_end ? "\n" : "");
     }
 }
 
