@@ -45,7 +45,7 @@ static bool may_remove(struct client *client, const char *name)
         return COMMAND_FAIL_FALSE("no member is called %s", name);
     }
     if (!is_known) { /* the exit code stays Serf's */
-        (void)command_fail("this agent knows no member called %s; force-leave takes a name from `hearsay members`", name);
+        (void)command_fail("this agent knows no member called %s; unless `hearsay status` misses it, take a name from `hearsay members`", name);
     }
     if (is_alive && is_answering(name)) {
         return COMMAND_FAIL_FALSE("%s is alive and would come back at once; use `hearsay evict`, or run `hearsay leave` on its host", name);

@@ -38,7 +38,7 @@ static json_t *ask_for_json(struct client *client, const char *command, const st
 static json_t *ask_for_problems(struct client *client)
 {
     uint64_t began_at = clock_now_us();
-    json_t *answer = ask_for_json(client, "problems", FIELDS(field_bool("Fresh", true)));
+    json_t *answer = ask_for_json(client, "problems", FIELDS(field_bool("Fresh", true), field_bool("Notes", true)));
     for (uint64_t ms = 0; json_is_true(json_object_get(answer, "asking")) && ms < WAIT_MS; ms = (clock_now_us() - began_at) / 1000) {
         const json_t *silent = json_object_get(answer, "silent");
         if (ms > CLIENT_PATIENCE_MS + LOOK_EVERY_MS) {
@@ -46,7 +46,7 @@ static json_t *ask_for_problems(struct client *client)
         }
         json_decref(answer);
         (void)poll(NULL, 0, LOOK_EVERY_MS);
-        answer = ask_for_json(client, "problems", FIELDS(field_bool("Fresh", false)));
+        answer = ask_for_json(client, "problems", FIELDS(field_bool("Fresh", false), field_bool("Notes", true)));
     }
     return answer;
 }

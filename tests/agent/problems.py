@@ -571,6 +571,30 @@ def a_member_that_misses_a_cold_start_is_named(stage: Stage) -> None:
     within("nobody is missed", lambda: "member-missing" not in incidents(a, "status"))
 
 
+def restart_without_n3(stage: Stage) -> tuple[Agent, Agent]:
+    a, b, c = (join(stage, i, "--data-dir", str(stage.work / f"data{i}")) for i in (1, 2, 3))
+    books = [stage.work / f"data{i}" / "addresses" for i in (1, 2)]
+    within("the books are written", lambda: all(book.exists() and " n3\n" in book.read_text() for book in books))
+    for each in a, b, c:
+        each.process.send_signal(signal.SIGSTOP)  # so nobody sees another one end
+    for each in a, b, c:
+        each.stop(signal.SIGKILL)
+    a.start()
+    b.start()
+    within("n3 is missed", lambda: incidents(a, "status").get("member-missing") == ["n3"])
+    return a, b
+
+
+def force_leave_gives_up_a_missing_member(stage: Stage) -> None:
+    a, b = restart_without_n3(stage)
+    b.run("force-leave", "n33")
+    assert "member-missing" in incidents(b, "status")
+    b.run("force-leave", "n3")
+    within("nobody is missed", lambda: all("member-missing" not in incidents(each, "status") for each in (a, b)))
+    within("doctor agrees", lambda: "member-missing" not in incidents(a, "doctor", "--timeout", "1s"))
+    assert "n3 was removed with force-leave" in a.call("why", "n3").stdout
+
+
 def lost_handshakes_are_no_slow_link(stage: Stage) -> None:
     a, _, c = agent(stage, 1, "--set", "suspicion_mult=100"), join(stage, 2, "--set", "suspicion_mult=100"), join(stage, 3)
     within("all is well", lambda: a.call("status").stdout.startswith("No problems."))
@@ -728,6 +752,7 @@ TESTS = [
     a_look_renews_the_facts_about_a_failed_member,
     a_frozen_member_gets_one_connection_however_often_somebody_looks,
     a_member_that_misses_a_cold_start_is_named,
+    force_leave_gives_up_a_missing_member,
     a_stranger_with_another_key_is_not_taken_for_the_member,
     a_member_with_another_key_that_tries_to_join_is_named,
     a_throttled_member_is_one_incident,

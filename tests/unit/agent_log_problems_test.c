@@ -217,7 +217,7 @@ static void assert_survey_has(const char *part)
 {
     struct text json = {0};
     struct listing rows = {0};
-    survey_list(&world.nodes[0].agent, bytes_of_string("{}"), true, &rows, &json);
+    survey_list(&world.nodes[0].agent, bytes_of_string("{}"), true, SURVEY_WITH_NOTES, &rows, &json);
     while (!listing_write(&world.nodes[0].agent, &rows, &json)) {
     }
     listing_deinit(&rows);
@@ -251,6 +251,26 @@ static void a_member_is_silent_only_if_a_round_has_waited_for_it(void **state)
     }
     survey_want(&world.nodes[0].agent, 0); /* the agent stops during a round */
     assert_true(survey_is_asking(&world.nodes[0].agent));
+}
+
+static void assert_diagnosis_has(const char *member, const char *part)
+{
+    struct survey_verdict verdict = survey_judge(&world.nodes[0].agent, bytes_of_string("{}"), member, SURVEY_ALL);
+    if (strstr(verdict.diagnosis.data, part) == NULL) {
+        fail_msg("%s lacks %s", verdict.diagnosis.data, part);
+    }
+    survey_verdict_deinit(&verdict);
+}
+
+/* n2 shows no abilities and sends no document, as a Serf agent. */
+static void a_member_is_not_well_before_it_has_answered_anything(void **state)
+{
+    (void)state;
+    small_world_add(&world, "n2", 2, "", NULL, true);
+    survey_want(&world.nodes[0].agent, 0);
+    assert_diagnosis_has("n2", "n2 counts as alive, but has not answered");
+    small_world_pass(&world, 10000);
+    assert_diagnosis_has("n2", "n2 is well.");
 }
 
 static void the_problems_of_all_members_cannot_steer_a_terminal(void **state)
@@ -313,6 +333,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_document_of_any_length_arrives_whole, start, tear_down),
         cmocka_unit_test_setup_teardown(open_fetches_share_one_limit_of_size, start, tear_down),
         cmocka_unit_test_setup_teardown(a_member_is_silent_only_if_a_round_has_waited_for_it, start, tear_down),
+        cmocka_unit_test_setup_teardown(a_member_is_not_well_before_it_has_answered_anything, start, tear_down),
         cmocka_unit_test_setup_teardown(the_problems_of_all_members_cannot_steer_a_terminal, start, tear_down),
         cmocka_unit_test_setup_teardown(the_timeline_of_another_member_cannot_steer_a_terminal, start, tear_down),
         cmocka_unit_test_setup_teardown(fields_become_json, start, tear_down),

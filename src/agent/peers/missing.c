@@ -6,6 +6,8 @@
 
 #include "agent/base/fields.h"
 
+#define REMOVED_MAX 256
+
 static struct {
     struct places places;
     uint64_t written_s; /* 0 = there is no book */
@@ -101,4 +103,63 @@ bool missing_json(const struct agent *agent, size_t most, struct text *out)
                          field_list("missing", &rows.items)));
     text_deinit(&rows.items);
     return true;
+}
+
+/* ---- members that an operator has given up ---- */
+
+static struct {
+    struct places names; /* with the time of the order, and without addresses */
+    uint64_t orders;
+    bool is_listening;
+} removed;
+
+static void forget_removals(void *agent)
+{
+    (void)agent;
+    places_deinit(&removed.names);
+    removed.is_listening = false;
+}
+
+static void on_return(void *part, const struct hearsay_event *event)
+{
+    (void)part;
+    places_remove(&removed.names, event->member.name);
+}
+
+/* A name from our own book always has room, so wrong names cannot keep it out. */
+void missing_remove(struct agent *agent, const char *name)
+{
+    if (removed.names.count >= REMOVED_MAX && places_find(&book.places, name) == NULL) {
+        return;
+    }
+    places_set(&removed.names, name, &(struct hearsay_address){0}, false, agent_unix_ms(agent) / 1000 + 1);
+    removed.orders++;
+
+    if (!removed.is_listening) {
+        agent_listen(agent, EVENT(HEARSAY_MEMBER_JOIN), on_return, agent);
+        agent_on(agent, AGENT_STOPPING, forget_removals, agent);
+        removed.is_listening = true;
+    }
+}
+
+uint64_t missing_removals(void)
+{
+    return removed.orders;
+}
+
+static void put_removal(void *context, void *item)
+{
+    struct rows *rows = context;
+    const struct place *place = item;
+    if (rows->room > 0) {
+        json_item(&rows->items, FIELDS(field_str("name", place->name), field_uint("age_ms", age_ms(rows, place->seen_s))));
+        rows->room--;
+    }
+}
+
+void missing_list_removed(const struct agent *agent, size_t most, struct text *items)
+{
+    struct rows rows = {.room = most, .now_ms = agent_unix_ms(agent)};
+    places_visit(&removed.names, put_removal, &rows);
+    *items = rows.items;
 }

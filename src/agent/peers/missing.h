@@ -17,4 +17,11 @@ void missing_visit(const struct agent *agent, void (*visit)(void *context, void 
 /* Writes the field "address_book" of the document "problems" as JSON, with at most so many members. False if there is none. */
 bool missing_json(const struct agent *agent, size_t rows, struct text *out);
 
+/* An operator has run force-leave with a name that is no member's. The agent tells that as a fact, until the member joins. */
+void missing_remove(struct agent *agent, const char *name);
+/* Counts these orders. */
+uint64_t missing_removals(void);
+/* Sets items to those of the field "removed" of the document "problems". */
+void missing_list_removed(const struct agent *agent, size_t rows, struct text *items);
+
 #endif

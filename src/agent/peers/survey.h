@@ -15,8 +15,12 @@
 /* Begins a round unless the last one is younger than age_ms. */
 void survey_want(struct agent *agent, uint64_t age_ms);
 bool survey_is_asking(const struct agent *agent);
+
+/* The status command of 0.5.0 takes each incident for a fault, so it gets no notes. */
+enum survey_notes { SURVEY_WITHOUT_NOTES, SURVEY_WITH_NOTES };
 /* Begins the JSON of GET /v1/problems?all: our own document of problems, and what the others said last. */
-void survey_list(struct agent *agent, struct hearsay_bytes own, bool is_ready, struct listing *rows, struct text *out);
+void survey_list(struct agent *agent, struct hearsay_bytes own, bool is_ready, enum survey_notes notes, struct listing *rows,
+                 struct text *out);
 
 enum survey_scope { SURVEY_OWN, SURVEY_ALL };
 struct survey_verdict {

@@ -25,7 +25,7 @@ view view_status, view_store_figures;
 /* Makes rows of the flight recorder's newest `most` records: those about this member, or about all if name is empty. */
 void view_records(const struct agent *agent, struct hearsay_bytes name, size_t most, struct listing *rows);
 /* These begin a long list. The last one is the JSON of GET /v1/problems?all, for RPC too. */
-listing_writer view_members, view_store, health_survey;
+listing_writer view_members, view_store;
 void view_spread(const struct spreading *s, struct listing *rows, struct text *out);
 /* {"index":…,"services":[…]}, for RPC too. */
 void view_catalog(const struct agent *agent, const struct catalog_query *query, struct listing *rows, struct text *out);
@@ -53,6 +53,8 @@ bool health_is_ready(struct agent *agent, struct text *why);
 bool health_json(struct agent *agent, struct text *out);
 /* The incidents of one member, and the conclusion of `hearsay why`. */
 struct survey_verdict health_judge(struct agent *agent, const char *member, enum survey_scope scope);
+/* Begins the JSON of GET /v1/problems?all. */
+void health_survey(struct agent *agent, enum survey_notes notes, struct listing *rows, struct text *out);
 
 #define VIEW_TAGS_BYTES ((size_t)2 * HEARSAY_META_MAX)
 /* The tags as a map. */

@@ -65,6 +65,18 @@ static void read_address_book(struct evidence *e, uint32_t observer, const json_
     }
 }
 
+static void read_removals(struct evidence *e, uint32_t observer, const json_t *list, int64_t written_ms)
+{
+    for (size_t i = 0; i < json_array_size(list) && i < FACTS_MAX; i++) {
+        const json_t *one = json_array_get(list, i);
+        const char *name = text_of(json_object_get(one, "name"));
+        int64_t at_ms = written_ms - number_of(json_object_get(one, "age_ms"), AGE_MAX_MS);
+        if (name[0] != '\0') {
+            evidence_add(e, (struct fact){FACT_REMOVED, observer, evidence_party(e, name), at_ms, at_ms, .count = 1, .total = 1});
+        }
+    }
+}
+
 static void read_passive_host(struct evidence *e, uint32_t observer, const char *address)
 {
     char host[HEARSAY_ADDRESS_TEXT_MAX];
@@ -91,6 +103,7 @@ void evidence_read(struct evidence *e, const char *member, const json_t *documen
     if (json_is_object(json_object_get(document, "address_book"))) {
         read_address_book(e, observer, json_object_get(document, "address_book"), written_ms);
     }
+    read_removals(e, observer, json_object_get(document, "removed"), written_ms);
     e->writes = writes > e->writes ? writes : e->writes;
 }
 

@@ -247,6 +247,13 @@ void incidents_select(struct incidents *all)
     all->count = kept;
 }
 
+void incidents_drop_notes(struct incidents *all)
+{
+    while (all->count > 0 && all->at[all->count - 1].weight == WEIGHT_NOTE) {
+        free_incident(&all->at[--all->count]);
+    }
+}
+
 void incidents_deinit(struct incidents *all)
 {
     while (all->count > 0) {

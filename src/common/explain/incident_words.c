@@ -119,6 +119,8 @@ static void put_health(const struct evidence *e, uint32_t member, struct text *o
         conclusion_add(out, "%s failed %s ago, and is back. The cause is not known.", name, SPAN_WORDS(e->now_ms - failed.last_ms));
     } else if (refuted.facts > 0) {
         conclusion_add(out, "%s is well now. It refuted a suspicion %s ago.", name, SPAN_WORDS(e->now_ms - refuted.last_ms));
+    } else if (e->parties[member].reply == REPLY_UNHEARD) {
+        conclusion_add(out, "%s counts as alive, but has not answered a probe of this agent yet: ask again in a few seconds.", name);
     } else {
         conclusion_add(out, "%s is well.", name);
     }

@@ -93,6 +93,8 @@ int incidents_explain(const struct incidents *all, const char *id, const char *r
 void incidents_absorb(struct incidents *all, int index, enum weight weight);
 /* Keeps those of the member in focus, or else those that go on or still have symptoms. Critical ones come first. Indexes change. */
 void incidents_select(struct incidents *all);
+/* After incidents_select, which puts the notes last. */
+void incidents_drop_notes(struct incidents *all);
 
 /* ---- incident_words.c ---- */
 
