@@ -8,6 +8,7 @@
 #include "cli/roster.h"
 #include "common/rpc/fields.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define ROOM 65536
@@ -38,6 +39,12 @@ static bool put_request(struct writer *w)
     return (!w->is_full && !filters.is_full) || COMMAND_FAIL_FALSE("the filters are too long");
 }
 
+static int by_name(const void *a, const void *b)
+{
+    const struct roster_member *one = a, *other = b;
+    return strcmp(one->name, other->name);
+}
+
 static int run(void)
 {
     static uint8_t room[ROOM];
@@ -54,6 +61,9 @@ static int run(void)
     if (command_is_json) {
         roster_print_json(&roster);
     } else {
+        if (roster.count > 1) {
+            qsort(roster.at, roster.count, sizeof *roster.at, by_name);
+        }
         roster_print_text(&roster, is_detailed);
     }
     roster_free(&roster);

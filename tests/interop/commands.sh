@@ -107,6 +107,7 @@ for number in 1 2; do
     within "$number sees s3 failed" sees $number s3 failed
 done
 same members
+"$HEARSAY" members "-rpc-addr=$net.2:7373" | cut -d ' ' -f 1 | LC_ALL=C sort -c || fail 'the members are not sorted by name'
 same members -detailed
 same members -format=json
 same members -status=failed
