@@ -40,7 +40,7 @@ def size_row(nodes: int) -> list[str]:
     answers = [json.loads(hearsay(f"sim advise --nodes {nodes} --within 2s --rate {rate} --encrypted --format json")) for rate in RATES]
     defaults = [next(way for way in answer["ways"] if way["defaults"]) for answer in answers]
     traffic = [f"{way['total_bytes_per_s'] / 1000:.1f} kB/s" + " †" * way["scaled"] for way in defaults]
-    return [f"{nodes:,}", *traffic, f"{answers[0]['silence_detection_s']:.0f} s" + " †" * (answers[0]["detection_run_nodes"] < nodes)]
+    return [f"{nodes:,}", *traffic]
 
 
 def rest_row(what: str, **config: Any) -> list[str]:
@@ -78,7 +78,7 @@ def main() -> None:
     page = replace(page, r"```text\n([^`]*)", hearsay(find(page, r"hearsay (sim advise .*)")[1]).split("\n\n")[0] + "\n")
     page = with_table(page, "nodes", [size_row(nodes) for nodes in NODES])
     page = with_table(page, "configuration", [rest_row("membership alone"), rest_row("with a key", encrypt_key=KEY),
-                                              rest_row("with the store", store=True), rest_row("with both", store=True, encrypt_key=KEY)])
+                                              rest_row("with the store", store=True)])
     PAGE.write_text(with_table(page, "profile", [profile_row(profile, scenario) for profile in USES]))
 
 
