@@ -104,6 +104,8 @@ done <<'END'
 1:31 {"faults": [{"fault": "join", "nodes": "5%"}]}
 1:70 {"description": "\\"faults\\" and \\"at\\"", "faults": [{"fault":"crash","at":"x"}]}
 END
+echo '{"faults": [],}' >"$work/comma.json"
+refuse 'remove the comma' 'a comma at the end' sim cluster --scenario "$work/comma.json"
 refuse 'Is a directory' 'a folder' sim cluster --scenario "$work"
 refuse 'nowhere' 'no file' sim cluster --scenario nowhere
 head -c 1100000 /dev/zero | tr '\0' ' ' >"$work/large.json"
