@@ -70,7 +70,8 @@ def measure(build: Path) -> Digests:
     jobs += [(of_scenarios, ())] + [(of_stories, (story,)) for story in stories]
     jobs += [(of_stored, (path,)) for path in sorted((ROOT / 'tests/sim/stored').glob('*.txt'))]
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        return {command: digest for part in pool.map(lambda job: job[0](build, *job[1]), jobs) for command, digest in part.items()}
+        parts = [pool.submit(measure_part, build, *arguments) for measure_part, arguments in jobs]
+        return {command: digest for part in parts for command, digest in part.result().items()}
 
 
 def measure_commit(commit: str) -> Digests:

@@ -121,7 +121,9 @@ class Machine(Namespace):
         return self.start("--store", "--data-dir", str(self.data), *flags, node=node)
 
     def start_witness(self, address, *flags):
-        """An agent at a fixed address, with flags that both programs take."""
+        """An agent at a fixed address, with flags that both programs take. Like Serf, it waits 5 s for a restart on a busy machine."""
+        if not self.lab.has_serf:
+            flags += ("--set", "restart_grace_ms=5000")
         self.process = self.spawn("serf" if self.lab.has_serf else PROGRAM, "agent", "-node", self.name, "-bind", address, *flags)
         return self.await_start()
 
