@@ -55,9 +55,10 @@ lacks text '^death of'
 # Writes are the load, and no fault. The page plots them, and nothing that stays flat.
 run '{"at": 0.9995, "fault": "write", "nodes": "7-7", "every": 1, "bytes": 20000}'
 has text '^49 of 50 writes reached all nodes, .*\. 1 was still under way'
-has text 'The busiest node, n7, sent [0-9.]+ kB/s'
 [ "$(grep -c '^<circle' "$work/page")" = 49 ] || fail 'each write that arrived has a dot'
 lacks page 'class="fault"|Verdicts|know all members'
+run '{"at": 1, "fault": "write", "nodes": "2-2", "every": 1, "bytes": 20000}' --nodes 2 # among more, a relay may send the most
+has text 'The busiest node, n2, sent [0-9.]+ kB/s'
 run '{"at": 1, "fault": "write", "nodes": "7-7", "bytes": 20000}' --format json
 has text '"busiest_node":\{"node":"n[0-9]+","bytes":[1-9]'
 

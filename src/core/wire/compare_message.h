@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The messages with which two members compare their hash trees: `size 4 | backlog 1 | item…`. The first message of each side has a
- * greeting before its items. doc/repair-wire.md describes them.
+ * greeting before its items. doc/reference/repair-wire.md describes them.
  */
 #ifndef HEARSAY_WIRE_COMPARE_MESSAGE_H
 #define HEARSAY_WIRE_COMPARE_MESSAGE_H
