@@ -431,11 +431,8 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
     } else if (is_due) {
         bytes_copy(name, past.name.data, past.name.size);
         name[past.name.size] = 0;
-        if (past.is_large) {
-            turn->counters->large_events_in++;
-        } else {
-            turn->counters->events_in++;
-        }
+        uint64_t *counter = past.is_large ? &turn->counters->large_events_in : &turn->counters->events_in;
+        (*counter)++;
         event = (struct hearsay_event){.type = past.is_large ? HEARSAY_LARGE_EVENT : HEARSAY_USER_EVENT,
                                        .name = name,
                                        .payload = past.payload,
