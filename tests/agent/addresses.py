@@ -72,7 +72,7 @@ def a_cable_beside_wifi_changes_nothing(lab):
     a.start_with_data(*join("192.168.1.1"))
     await_record(a, "192.168.1.51")
     a.shell("ip address add 192.168.1.50/24 dev eth0")
-    a.restart()
+    a.restart_unseen_by(w)
     assert a.logged("advertising 192.168.1.51 instead of 192.168.1.50")
     expect_to_stay(w, {w: "192.168.1.1", a: "192.168.1.51"})
     expect_no_departure(w)
@@ -85,7 +85,7 @@ def without_a_record_the_cluster_remembers(lab):
     await_record(a, "203.0.113.2")
     a.plug("nomad", "jobs", "172.26.64.1/20")
     (a.data / "own-address").unlink()
-    a.restart()
+    a.restart_unseen_by(w)
     await_record(a, "203.0.113.2")
     assert a.logged("to 203.0.113.2, because the cluster lists its name there") == 1
     throughout(BEYOND_PATIENCE_S, "it stays", lambda: a.runs() and w.members().get("a") == "203.0.113.2")

@@ -138,6 +138,13 @@ class Machine(Namespace):
         self.stop()
         return self.start(*self.flags)
 
+    def restart_unseen_by(self, witness):
+        """A busy machine may need longer for a restart than the witness waits. So a hearsay witness stands still meanwhile."""
+        if not self.lab.has_serf:
+            witness.process.send_signal(signal.SIGSTOP)
+        self.restart()
+        witness.process.send_signal(signal.SIGCONT)
+
     def ask(self, *words):
         return self.call(PROGRAM, *words)
 

@@ -425,10 +425,8 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
     bool is_readable = history_describe(h, turn, e, &past);
     s->is_anchored |= event_start_judge(&h->start, turn, e->sent_at, past.ltime) == FATE_DELIVER;
     bool is_due = is_readable && s->is_anchored && !e->is_spent;
-    if (is_due && e->sent_at < s->succeeded_at) {
-        event.type = HEARSAY_EVENTS_MISSED; /* it would come after an event that its sender sent later */
-        turn->counters->events_lost++;
-    } else if (is_due) {
+    bool is_overtaken = e->sent_at < s->succeeded_at; /* it would come after an event that its sender sent later */
+    if (is_due && !is_overtaken) {
         bytes_copy(name, past.name.data, past.name.size);
         name[past.name.size] = 0;
         uint64_t *counter = past.is_large ? &turn->counters->large_events_in : &turn->counters->events_in;
@@ -440,7 +438,7 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
                                        .coalesce = past.coalesce,
                                        .change = past.is_large ? e->id : 0,
                                        .member.is_self = past.is_large && s->life == h->life};
-    } else if (is_readable && event_start_judge_undelivered(&h->start, turn, e->sent_at, past.ltime) == FATE_REPORT) {
+    } else if (is_due || (is_readable && event_start_judge_undelivered(&h->start, turn, e->sent_at, past.ltime) == FATE_REPORT)) {
         event.type = HEARSAY_EVENTS_MISSED;
         turn->counters->events_lost++;
     }
