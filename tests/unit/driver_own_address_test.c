@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The table that chooses a node's own address, row by row. tests/agent/addresses.py has the same with real agents.
+ * The table that chooses a node's own address, row by row. tests/agent/hosts/addresses.py has the same with real agents.
  */
 #include "common/own_address.h"
 

@@ -1,0 +1,366 @@
+# SPDX-License-Identifier: MIT
+#
+# Which address an agent advertises, as the table in doc/cluster.md says, and how it waits for one. hosts.py runs these.
+import signal
+import sys
+import time
+from pathlib import Path
+
+from lab import PROGRAM, Machine, expect_cluster, expect_no_departure, throughout, within
+
+SAMPLES = Path(__file__).parent / "../samples"
+BEYOND_PATIENCE_S = 10  # a node that nobody reaches moves after 6 s
+FORWARDER = """
+import asyncio, sys
+async def copy(reader, writer):
+    while data := await reader.read(65536):
+        writer.write(data)
+    writer.close()
+async def serve(reader, writer):
+    seed_reader, seed_writer = await asyncio.open_connection("192.168.1.1", 7946)
+    await asyncio.gather(copy(reader, seed_writer), copy(seed_reader, writer))
+async def main():
+    await (await asyncio.start_server(serve, sys.argv[1], 17946)).serve_forever()
+asyncio.run(main())
+"""
+
+
+def join(*seeds):
+    return ("--retry-interval", "2s", *(word for seed in seeds for word in ("--retry-join", seed)))
+
+
+def recipe(title):
+    """The block that follows this title in doc/operations.md."""
+    page = (Path(__file__).parent / "../../../doc/operations.md").read_text()
+    return page.split(f"**{title}.**")[1].split("```")[1].partition("\n")[2]
+
+
+def lan_witness(lab, *flags):
+    return Machine(lab, "w", "eth0 lan 192.168.1.1/24").start_witness("192.168.1.1", *flags)
+
+
+def in_both(lab, name, number):
+    return Machine(lab, name, f"eth0 lan 192.168.1.{number}/24", f"wg0 overlay 100.64.0.{number}/10")
+
+
+def at_home(lab, name, number, lan_address=None):
+    machine = Machine(lab, name, f"eth0 home{number} {lan_address or f'192.168.{number}.10'}/16", f"wg0 overlay 100.64.0.{number}/10")
+    machine.route_to_nowhere("192.168.0.1")
+    return machine
+
+
+def await_record(machine, address):
+    record = machine.data / "own-address"
+    within(f"{machine.name} records {address}", lambda: record.exists() and record.read_text().split()[-1] == address)
+
+
+def own_address(machine):
+    return machine.members()[machine.name]
+
+
+def expect_to_stay(witness, addresses):
+    wanted = {machine.name: address for machine, address in addresses.items()}
+    expect_cluster(addresses)
+    throughout(BEYOND_PATIENCE_S, f"all stay at {wanted}", lambda: witness.members() == wanted and all(m.runs() for m in addresses))
+    assert not any(machine.logged("moved from the address") for machine in addresses)
+
+
+# ---- a restart keeps the address ----
+
+def a_cable_beside_wifi_changes_nothing(lab):
+    w, a = lan_witness(lab), Machine(lab, "a", "eth0 lan", "wlan0 lan 192.168.1.51/24")
+    a.start_with_data(*join("192.168.1.1"))
+    await_record(a, "192.168.1.51")
+    a.shell("ip address add 192.168.1.50/24 dev eth0")
+    a.restart_unseen_by(w)
+    assert a.logged("advertising 192.168.1.51 instead of 192.168.1.50")
+    expect_to_stay(w, {w: "192.168.1.1", a: "192.168.1.51"})
+    expect_no_departure(w)
+
+
+def without_a_record_the_cluster_remembers(lab):
+    """Nomad's bridge is private, so it is the default on a public host. An agent of 0.5.0 has left no record."""
+    w = Machine(lab, "w", "eth0 lan 203.0.113.1/24").start_witness("203.0.113.1")
+    a = Machine(lab, "a", "eth0 lan 203.0.113.2/24").start_with_data(*join("203.0.113.1"))
+    await_record(a, "203.0.113.2")
+    a.plug("nomad", "jobs", "172.26.64.1/20")
+    (a.data / "own-address").unlink()
+    a.restart_unseen_by(w)
+    await_record(a, "203.0.113.2")
+    assert a.logged("to 203.0.113.2, because the cluster lists its name there") == 1
+    throughout(BEYOND_PATIENCE_S, "it stays", lambda: a.runs() and w.members().get("a") == "203.0.113.2")
+    expect_no_departure(w)
+
+
+def a_private_card_is_taken_only_on_request(lab):
+    w = Machine(lab, "w", "eth0 lan 203.0.113.1/24", "eth1 private 10.1.0.1/24").start_witness("203.0.113.1")
+    a = Machine(lab, "a", "eth0 lan 203.0.113.2/24").start_with_data(*join("203.0.113.1"))
+    await_record(a, "203.0.113.2")
+    a.plug("eth1", "private", "10.1.0.2/24")
+    a.restart()
+    assert own_address(a) == "203.0.113.2" and a.logged("--advertise NETWORK")
+    a.stop(signal.SIGINT)
+    a.start(*a.flags, "--advertise", "10.1.0.0/24")
+    expect_cluster({w: "203.0.113.1", a: "10.1.0.2"})
+
+
+def the_default_applies_without_the_flag_or_the_link(lab):
+    w, a = in_both(lab, "w", 1).start_witness("192.168.1.1"), in_both(lab, "a", 2)
+    a.start_with_data(*join("192.168.1.1"), "--advertise", "100.64.0.2")
+    expect_cluster({w: "192.168.1.1", a: "100.64.0.2"})
+    a.stop(signal.SIGINT)
+    a.start_with_data(*join("192.168.1.1"))
+    expect_cluster({w: "192.168.1.1", a: "192.168.1.2"})
+
+    a.stop(signal.SIGINT)
+    (a.data / "own-address").write_bytes((SAMPLES / "own-address").read_bytes())
+    assert own_address(a.start(*a.flags)) == "100.64.0.2"
+    a.stop(signal.SIGINT)
+    a.unplug("wg0")
+    within("the link is dead", lambda: "state UP" not in a.shell("ip link show wg0"))
+    a.start(*a.flags)
+    expect_cluster({w: "192.168.1.1", a: "192.168.1.2"})
+
+
+# ---- a node that nobody reaches moves ----
+
+def a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay(lab):
+    a = in_both(lab, "a", 1).start_with_data()
+    visitor = at_home(lab, "v", 9).start("--bind", "100.64.0.9", *join("100.64.0.1"))
+    await_record(a, "100.64.0.1")
+    visitor.stop(signal.SIGINT)
+    within("the visitor has left", lambda: list(a.members()) == ["a"])
+
+    b = Machine(lab, "b", "eth0 lan 192.168.1.2/24").start(*join("192.168.1.1"))
+    await_record(a, "192.168.1.1")
+    expect_cluster({a: "192.168.1.1", b: "192.168.1.2"})
+
+
+def hosts_in_different_homes_move_to_their_overlay(lab):
+    """Two of them even have the same address at home."""
+    w = at_home(lab, "w", 9).start_witness("100.64.0.9", "-retry-join", "100.64.0.1", "-retry-interval", "2s")
+    homes = {at_home(lab, f"n{i}", i, lan): f"100.64.0.{i}" for i, lan in ((1, "192.168.1.10"), (2, "192.168.1.10"), (3, None))}
+    for machine in homes:
+        machine.start_with_data(*join(*homes.values()))
+    expect_cluster({w: "100.64.0.9", **homes})
+    for machine, address in homes.items():
+        await_record(machine, address)
+        assert machine.logged(f"to {address}, because no member has reached the former one") == 1
+
+    assert own_address(machine.restart()) == address
+    expect_cluster({w: "100.64.0.9", **homes})
+    machine.run("kv", "put", "--copies", "3", "mode", "fast")
+
+
+def a_first_node_without_seeds_moves_too(lab):
+    a, b = at_home(lab, "a", 1).start(), at_home(lab, "b", 2).start("--join", "100.64.0.1")
+    w = at_home(lab, "w", 9).start_witness("100.64.0.9", "-join", "100.64.0.1")
+    expect_cluster({a: "100.64.0.1", b: "100.64.0.2", w: "100.64.0.9"})
+
+
+def a_program_follows_the_same_table(lab):
+    example = str(Path(PROGRAM).parent / "examples/one_call")
+    w = at_home(lab, "w", 9).start_witness("100.64.0.9")
+    at_home(lab, "a", 1).spawn(example, "a", "0.0.0.0", "100.64.0.9")
+    at_home(lab, "b", 2).spawn(example, "b", "100.64.0.0/10", "100.64.0.9")
+    within("both are in the overlay", lambda: w.members() == {"w": "100.64.0.9", "a": "100.64.0.1", "b": "100.64.0.2"})
+
+
+def two_nodes_find_each_other_after_one_join(lab):
+    a, b = at_home(lab, "a", 1).start(), at_home(lab, "b", 2).start()
+    b.run("join", "100.64.0.1")
+    expect_cluster({a: "100.64.0.1", b: "100.64.0.2"})
+
+
+def tasks_of_a_swarm_leave_the_ingress_network(lab):
+    def task(name, i):
+        return Machine(lab, name, f"eth0 ingress{i} 10.0.0.{i}/24", f"eth1 service 10.0.1.{i}/24", f"eth2 gateway{i} 172.18.0.3/16")
+
+    tasks = {task(f"t{i}", i).start(*join("10.0.1.1", "10.0.1.2")): f"10.0.1.{i}" for i in (1, 2)}
+    w = task("w", 9).start_witness("10.0.1.9", "-join", "10.0.1.1")
+    expect_cluster({w: "10.0.1.9", **tasks})
+
+
+def hosts_that_only_ipv6_connects_move_there(lab):
+    def host(name, i):
+        return Machine(lab, name, f"eth0 home{i} 192.168.{i}.10/24", f"eth1 internet 2001:db8::{i}/64")
+
+    hosts = {host(f"n{i}", i).start(*join("[2001:db8::1]", "[2001:db8::2]")): f"2001:db8::{i}" for i in (1, 2)}
+    w = host("w", 9).start_witness("[2001:db8::9]:7946", "-join", "[2001:db8::1]:7946")
+    expect_cluster({w: "2001:db8::9", **hosts})
+
+
+def a_scanner_at_home_confirms_nothing(lab):
+    w, a = at_home(lab, "w", 9).start_witness("100.64.0.9"), at_home(lab, "a", 1)
+    Machine(lab, "scanner", "eth0 home1 192.168.1.77/16").spawn(
+        "bash", "-c", "while :; do echo GET / >/dev/udp/192.168.1.10/7946; echo GET / >/dev/tcp/192.168.1.10/7946; sleep 1; done")
+    a.start(*join("100.64.0.9"))
+    expect_cluster({w: "100.64.0.9", a: "100.64.0.1"})
+
+
+def only_a_record_outlasts_a_blocked_lan(lab):
+    w = in_both(lab, "w", 1).start_witness("100.64.0.1")
+    old, new = in_both(lab, "old", 2), in_both(lab, "new", 3)
+    old.start_with_data(*join("100.64.0.1"))
+    await_record(old, "192.168.1.2")
+    old.stop(signal.SIGINT)
+    for machine in (old, new):
+        machine.drop("iifname eth0")
+        machine.start_with_data(*join("100.64.0.1"))
+    throughout(20, "it keeps its address", lambda: "100.64.0.2" not in old.run("members"))
+    for machine in (old, new):
+        machine.mend()
+    expect_cluster({w: "100.64.0.1", old: "192.168.1.2", new: "100.64.0.3"})
+
+
+def the_remedy_names_the_network_where_a_lan_hides_the_overlay(lab):
+    a, b = (in_both(lab, name, i).start(*join("100.64.0.1")) for name, i in (("a", 1), ("b", 2)))
+    expect_cluster({a: "192.168.1.1", b: "192.168.1.2"})
+    w = Machine(lab, "w", "wg0 overlay 100.64.0.9/10").start_witness("100.64.0.9", "-retry-join", "100.64.0.1", "-retry-interval", "2s")
+    within("status names the network", lambda: "--advertise 100.64.0.0/10" in a.ask("status").stdout)
+    for machine in (a, b):
+        machine.stop(signal.SIGINT)
+        machine.start(*machine.flags, "--advertise", "100.64.0.0/10")
+    w.run("join", "100.64.0.1")
+    expect_cluster({a: "100.64.0.1", b: "100.64.0.2", w: "100.64.0.9"})
+
+
+# ---- a node that works stays ----
+
+def the_route_to_a_seed_moves_nobody(lab):
+    w = Machine(lab, "w", "eth0 lan 192.168.1.9/24").start_witness("192.168.1.9", "-retry-join", "192.168.1.1", "-retry-interval", "1s")
+    seeds = {1: (), 2: join("100.64.0.1"), 3: join("[fd00::1]"), 4: join("10.9.0.100:17946"), 5: join("127.0.0.1:17946")}
+    hosts = {i: in_both(lab, f"n{i}", i) for i in seeds}
+    for i in (1, 3):
+        hosts[i].shell(f"ip address add fd00::{i}/64 dev eth0 nodad")
+    hosts[4].plug("eth1", "admin", "10.9.0.4/24")
+    Machine(lab, "balancer", "eth0 lan 192.168.1.100/24", "eth1 admin 10.9.0.100/24").spawn(sys.executable, "-c", FORWARDER, "10.9.0.100")
+    hosts[5].spawn(sys.executable, "-c", FORWARDER, "127.0.0.1")
+    for i, flags in seeds.items():
+        hosts[i].start(*flags)
+    expect_to_stay(w, {w: "192.168.1.9", **{machine: f"192.168.1.{i}" for i, machine in hosts.items()}})
+    expect_no_departure(w)
+
+
+def keep_addresses_despite(lab, rule, seconds, *flags):
+    w = in_both(lab, "w", 9)
+    hosts = {in_both(lab, f"n{i}", i): f"192.168.1.{i}" for i in (1, 2, 3)}
+    for machine in (w, *hosts):
+        machine.drop(rule)
+    w.start_witness("192.168.1.9", "-retry-join", "100.64.0.1", "-retry-interval", "1s", *flags)
+    for machine in hosts:
+        machine.start(*join("100.64.0.1"), *flags)
+    for machine in hosts:
+        within("it has joined", lambda: len(machine.members()) > 1)
+    throughout(seconds, "all keep their addresses", lambda: all(own_address(m) == address for m, address in hosts.items()))
+
+
+def blocked_udp_moves_nobody(lab):
+    keep_addresses_despite(lab, "meta l4proto udp", 2 * BEYOND_PATIENCE_S)
+
+
+def a_lossy_wan_moves_nobody(lab):
+    keep_addresses_despite(lab, "meta l4proto udp numgen random mod 10 '<' 4", 40, "-profile", "wan")
+
+
+# ---- networks, and addresses that come late ----
+
+def an_agent_waits_for_its_network_and_follows_it(lab):
+    w = Machine(lab, "w", "wg0 overlay 100.64.0.1/10").start_witness("100.64.0.1")
+    settings = (("--bind", "100.64.0.0/10", "--join", "100.64.0.1"), ("--advertise", "100.64.0.0/10", "--join", "100.64.0.1"),
+                ("--iface", "wg0", "--join", "100.64.0.1"), ("--bind", "100.64.0.5", *join("100.64.0.1")),
+                ("--advertise", "100.64.0.6", "--dns-addr", "100.64.0.6:8600", *join("100.64.0.1")))
+    hosts = {i: Machine(lab, f"n{i}", f"eth0 home{i} 192.168.1.10/24", "wg0 overlay").launch(*flags) for i, flags in enumerate(settings, 2)}
+    for i, machine in hosts.items():
+        within(f"{machine.name} waits", lambda: machine.logged("waiting for up to 60 s"))
+        machine.process.send_signal(signal.SIGHUP)
+        machine.shell(f"ip address add 100.64.0.{i}/10 dev wg0")
+        machine.await_start()
+    expect_cluster({w: "100.64.0.1", **{machine: f"100.64.0.{i}" for i, machine in hosts.items()}})
+
+    for i in (2, 3, 4):
+        hosts[i].shell(f"ip address flush dev wg0; ip address add 100.64.1.{i}/10 dev wg0")
+        within("it has moved", lambda: w.members().get(f"n{i}") == f"100.64.1.{i}")
+        within("it says so", lambda: hosts[i].logged(f"moved from the address 100.64.0.{i} to 100.64.1.{i}"))
+
+
+def the_recipe_for_an_overlay_works(lab):
+    settings = lab.work / "network.json"
+    settings.write_text(recipe("WireGuard or Tailscale"))
+    hosts = {Machine(lab, f"n{i}", f"eth0 home{i} 192.168.1.10/24", "tailscale0 overlay"): f"100.64.0.{i}" for i in (1, 2)}
+    for machine, address in hosts.items():
+        machine.launch("--config-file", str(settings))
+        within("it waits", lambda: machine.logged("waiting for up to"))
+        machine.shell(f"ip address add {address}/32 dev tailscale0; ip route add 100.64.0.0/10 dev tailscale0")
+        assert "192.168" not in machine.await_start().shell("ss -ltun")
+    expect_cluster(hosts)
+
+
+def a_network_keeps_its_address_and_takes_a_port(lab):
+    a = Machine(lab, "a", "docker0 guests 10.88.0.1/16", "eth0 lan", "wlan0 lan 10.1.0.51/24 fd00::51/64")
+    a.start_with_data("--bind", "10.0.0.0/8:7000")
+    assert "10.1.0.51:7000" in a.run("members")
+    await_record(a, "10.1.0.51")
+    a.shell("ip address add 10.1.0.50/24 dev eth0")
+    assert own_address(a.restart()) == "10.1.0.51"
+    for flags, wanted in ((("--bind", "10.1.0.50/24"), "10.1.0.50:7946"), (("--bind", "10.0.0.0/8", "--iface", "wlan0"), "10.1.0.51:7946"),
+                          (("--bind", ":7001", "--advertise", "fd00::/8"), "[fd00::51]:7001")):
+        a.stop()
+        assert wanted in a.start_with_data(*flags).run("members")
+
+
+def mistakes_fail_at_once_and_a_signal_ends_the_wait(lab):
+    a = Machine(lab, "a", "eth0 lan 192.168.1.2/24")
+    for flags, message in ((("--iface", "eht0"), "192.168.1.2/24 (eth0)"), (("--bind", "10.0.0.1"), "cannot listen"),
+                           (("--bind", "10.0.0.0/33"), "write a network as"), (("--advertise", "10.0.0/8"), "write a network as")):
+        failed = a.call(PROGRAM, "agent", *flags)
+        assert failed.returncode == 1 and message in failed.stdout + failed.stderr and "waiting" not in failed.stdout, failed
+
+    a.launch("--bind", "10.0.0.0/8")
+    within("it waits", lambda: a.logged("waiting for up to"))
+    a.stop()
+
+    a.shell("sysctl -q net.ipv4.ip_nonlocal_bind=1")
+    a.start("--bind", "10.0.0.1", *join("192.168.1.1"))
+    assert a.logged("waiting for up to") == 1
+
+
+def the_wait_ends_after_a_minute(lab):
+    began = time.monotonic()
+    a = Machine(lab, "a", "eth0 lan 192.168.1.2/24").launch("--advertise", "100.64.0.0/10")
+    b = Machine(lab, "b", "eth0 lan 192.168.1.3/24").launch("--iface", "eht0", *join("192.168.1.1"))
+    assert a.process.wait() == 1 and b.process.wait() == 1 and time.monotonic() - began >= 60
+    assert a.logged("correct --advertise") and a.logged("192.168.1.2/24 (eth0)") and b.logged("192.168.1.3/24 (eth0)")
+
+
+def discovery_follows_bind(lab):
+    """The last one has its multicast on one network and its gossip on another."""
+    hosts = {}
+    for i, where in enumerate(("192.168.5.1", "192.168.5.0/24"), 1):
+        machine = Machine(lab, f"n{i}", f"eth0 nat{i} 10.0.2.15/24", f"eth1 lan 192.168.5.{i}/24")
+        machine.route_to_nowhere("10.0.2.2")
+        hosts[machine.start("--discover", "lab", "--bind", where)] = f"192.168.5.{i}"
+        within("it listens for questions", lambda: "224.0.0.251" in machine.shell("ip maddress show dev eth1"))
+    expect_cluster(hosts)
+
+    apart = Machine(lab, "apart", "eth0 nat2 10.0.2.16/24", "eth1 other 192.168.6.3/24")
+    apart.shell("ip route add default via 10.0.2.15")
+    machine.shell("ip route add 192.168.6.0/24 via 10.0.2.16")
+    apart.start("--discover", "lab", "--bind", "192.168.6.3")
+    within("the default route still serves", lambda: "n2" in apart.members())
+
+
+QUICK = [a_cable_beside_wifi_changes_nothing, without_a_record_the_cluster_remembers,
+         hosts_in_different_homes_move_to_their_overlay,
+         the_route_to_a_seed_moves_nobody, an_agent_waits_for_its_network_and_follows_it, a_network_keeps_its_address_and_takes_a_port,
+         mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind, the_default_applies_without_the_flag_or_the_link]
+SLOW = [the_recipe_for_an_overlay_works, the_wait_ends_after_a_minute, a_lossy_wan_moves_nobody, only_a_record_outlasts_a_blocked_lan,
+        blocked_udp_moves_nobody, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay,
+        a_private_card_is_taken_only_on_request, a_first_node_without_seeds_moves_too, a_program_follows_the_same_table,
+        two_nodes_find_each_other_after_one_join,
+        tasks_of_a_swarm_leave_the_ingress_network, hosts_that_only_ipv6_connects_move_there, a_scanner_at_home_confirms_nothing,
+        the_remedy_names_the_network_where_a_lan_hides_the_overlay]
+WITHOUT_WITNESS = [the_recipe_for_an_overlay_works, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay,
+                   a_network_keeps_its_address_and_takes_a_port, mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind,
+                   the_wait_ends_after_a_minute, two_nodes_find_each_other_after_one_join]
+WITNESSED = [test for test in QUICK + SLOW if test not in WITHOUT_WITNESS]

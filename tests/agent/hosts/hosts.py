@@ -1,0 +1,14 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# Ordinary hosts: several addresses, overlays, containers, and restarts without the cluster. These tests mostly wait, so they run side by
+# side. With --long come the slow setups, and each setup again beside an agent of Serf.
+import addresses
+import containers
+import survivor
+import twins
+from lab import beside_serf, play
+
+QUICK = [*survivor.TESTS, *addresses.QUICK, *containers.QUICK, *twins.QUICK]
+SLOW = [*addresses.SLOW, *containers.SLOW, *twins.SLOW, *map(beside_serf, [*addresses.WITNESSED, *containers.WITNESSED, *twins.WITNESSED])]
+play(QUICK, SLOW)

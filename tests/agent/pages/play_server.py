@@ -1,0 +1,100 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# The server of `hearsay sim play`, without a browser: play_server.py PROGRAM. Films, their replay, their limits, and the README's picture.
+import json
+import random
+import subprocess
+import sys
+from pathlib import Path
+from xml.etree import ElementTree
+
+sys.path.insert(1, f"{sys.path[0]}/..")
+from play_client import Server, replay
+from stage import play
+
+ROOT = Path(__file__).resolve().parents[3]
+SMALL = {"nodes": 8, "seed": 3, "duration": 12, "warm": True, "latency": 0.07, "options": {"store": 1},
+         "faults": [{"at": 1, "fault": "write", "nodes": "2-2"}, {"at": 2, "fault": "switch_off", "nodes": "3-3"}]}
+
+
+def a_film_is_the_run_of_sim_cluster(stage):
+    server = Server(stage)
+    film = server.film(SMALL)
+    assert film["digest"] == replay(stage, SMALL)
+    assert film["digest"] != replay(stage, SMALL, "--seed", "4") == server.film({**SMALL, "seed": 4})["digest"], "a flag wins over the file"
+    assert replay(stage, SMALL, "--set", "store_mode=1") == server.film({**SMALL, "options": {"store": 1, "store_mode": 1}})["digest"]
+
+    records = film["records"]
+    assert [r["t"] for r in records] == sorted(r["t"] for r in records)
+    assert {r["node"] for r in records if r["is"] == "key"} == set(range(8))
+    assert {r["node"] for r in records if r["is"] == "view" and (r["of"], r["view"]) == (2, "failed")} == set(range(8)) - {2}
+    assert not any("arrives" in r for r in records if r["is"] == "packet" and r["to"] == 2 and r["t"] > 2e6)
+    assert {"ping", "ack", "indirect-ping", "nack", "suspect", "dead", "entry"} <= {m["is"] for r in records for m in r.get("messages", [])}
+    assert server.film({**SMALL, "duration": 5})["records"] + server.film(SMALL, 5000000)["records"] == records, "parts make the whole"
+
+
+def each_limit_has_its_refusal(stage):
+    server = Server(stage)
+    for change, words in [
+        ({"nodes": 257}, "at most 256 nodes"), ({"duration": 601}, "ends after 600 s"), ({"nodes": 256, "duration": 61}, "ends after 60 s"),
+        ({"warm": False}, '"warm": true'), ({"seed": -1}, '"seed" must be a whole number'),
+        ({"options": {"probe_interval_ms": 10}}, "the option probe_interval_ms"), ({"options": {"store_mode": 4}}, '"store_mode" is refused'),
+        ({"faults": [{"fault": "join", "nodes": 100000}]}, "shows only"), ({"faults": [{"fault": "write", "every": 0.001}]}, '"every"'),
+        ({"faults": [{"fault": "write", "rate": 1e6}]}, "at most 3750 keys"), ({"faults": [{"fault": "write", "bytes": 1001}]}, "1000 bytes"),
+        ({"faults": [{"fault": "freeze"}] * 65}, "at most 64 faults"), ({"faults": [{"fault": "freeze", "nodes": "9-9"}]}, "only 8"),
+    ]:
+        status, text = server.ask("film", {**SMALL, **change})
+        assert status == 400 and words in text, (change, status, text)
+
+    for expected, path, body, headers in [
+        (400, "film", b"", {}), (400, "film?from=x", SMALL, {}), (400, "film?until=1", SMALL, {}), (413, "film", b" " * 65537, {}),
+        (405, "film", None, {}), (405, "", b"x", {}), (404, "ui/nothing.js", None, {}),
+        (403, "", None, {"Host": "gossip.example"}), (403, "film", SMALL, {"Origin": "http://gossip.example"}),
+        (200, "", None, {"Host": "localhost:8080"}),
+    ]:
+        status, text = server.ask(path, body, **headers)
+        assert status == expected and text, (path, headers, status, text)
+
+
+def odd_scenarios_get_a_film_or_a_refusal(stage):
+    server, chance = Server(stage), random.Random(1)
+    odd = [None, True, -1, 0, 0.5, 1, 2, 7, 1e30, "1-2", "50%", "x", [], {}]
+    keys = [*SMALL, "loss", "duplication", "jitter", "bytes_per_second", "timer_grain", "play", "at", "for", "others", "spacing", "rate"]
+    for _ in range(150):
+        scenario = json.loads(json.dumps({**SMALL, "nodes": 4, "duration": 4}))
+        chance.choice([scenario, scenario, scenario["options"], *scenario["faults"]])[chance.choice(keys)] = chance.choice(odd)
+        status, text = server.ask("film", scenario)
+        assert (status == 400 and text.count("\n") == 1) or (status == 200 and json.loads(text)["digest"]), (scenario, status, text)
+
+
+def a_run_that_0_6_0_has_saved_opens(stage):
+    sample = ROOT / "tests/sim/samples/play-failure.json"
+    server, saved = Server(stage, "--scenario", str(sample)), json.loads(sample.read_text())
+    assert json.loads(server.ask("opening")[1]) == saved
+    assert server.film(saved)["digest"] == replay(stage, saved)
+
+
+def the_commands_name_what_is_wrong(stage):
+    (stage.work / "large.json").write_text(json.dumps({**SMALL, "nodes": 1000}))
+    taken = Server(stage).url.split(":")[2].strip("/")
+    for code, flags, words in [(2, ["play", "--scenario", str(stage.work / "large.json")], "at most 256 nodes"),
+                               (2, ["play", "--scenario", "nowhere.json"], "nowhere.json"), (2, ["play", "--port", "70000"], "--port"),
+                               (1, ["play", "--port", taken], "cannot listen"), (2, ["cluster", "--set", "store_mode"], "store_fanout=1"),
+                               (2, ["cluster", "--set", "store_mode=9"], "--set store_mode=9")]:
+        done = subprocess.run([sys.argv[1], "sim", *flags], capture_output=True, text=True)
+        assert (done.returncode, done.stdout) == (code, "") and words in done.stderr, (flags, done)
+
+
+def the_picture_of_the_readme_can_be_made_again(stage):
+    first, second = (subprocess.check_output([ROOT / "doc/pictures/race.py", sys.argv[1], "1"], text=True) for _ in range(2))
+    assert first == second
+    for svg in (first, (ROOT / "doc/race.svg").read_text()):
+        races = ElementTree.fromstring(svg).findall("{*}g")
+        assert [race.get("class") for race in races] == ["push", "pull", "push-pull"]
+        assert all(len(race.findall("{*}path")) == 63 and len(race.findall("{*}circle[@cx]")) == 64 for race in races)
+        assert "@keyframes" in svg
+
+
+play([a_film_is_the_run_of_sim_cluster, each_limit_has_its_refusal, odd_scenarios_get_a_film_or_a_refusal, a_run_that_0_6_0_has_saved_opens,
+      the_commands_name_what_is_wrong, the_picture_of_the_readme_can_be_made_again])

@@ -1,0 +1,64 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# The handler of examples/haproxy with the real HAProxy: two regular web servers fail, a standby takes over, and both return.
+import shutil
+import subprocess
+import sys
+from collections import Counter
+from pathlib import Path
+
+sys.path.insert(1, f"{sys.path[0]}/..")
+from stage import DIRECT, NET, Agent, Stage, play, within
+
+EXAMPLE = Path(__file__).resolve().parents[3] / "examples/haproxy"
+
+
+def haproxy_follows_the_handler_through_a_failure_and_a_recovery(stage: Stage) -> None:
+    def serve(number: int) -> subprocess.Popen:
+        folder = stage.work / f"web{number}"
+        folder.mkdir(exist_ok=True)
+        (folder / "index.html").write_text(str(number))
+        server = subprocess.Popen([sys.executable, "-m", "http.server", "--bind", f"{NET}.{number}", "--directory", folder, "8000"],
+                                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        stage.callback(server.kill)
+        return server
+
+    def ask() -> str:
+        try:
+            with DIRECT.open(f"http://{NET}.1:8080/", timeout=60) as answer:
+                return answer.read().decode()
+        except OSError:
+            return "nobody"
+
+    def expect_servers(**shares: int) -> None:
+        within("the list is written", lambda: upstreams.exists() and upstreams.read_text().count("server ") == len(shares))
+        within(f"HAProxy asks {shares}", lambda: Counter(f"web{ask()}" for _ in range(sum(shares.values()))) == shares)
+
+    upstreams, pid_file = stage.work / "upstreams.cfg", stage.work / "haproxy.pid"
+    a = Agent(stage, "a", 1, "--event-handler", f"service:web={EXAMPLE}/write-upstreams {upstreams} {pid_file}").start()
+    b, regulars = Agent(stage, "b", 2, "--join", a.ip).start(), [serve(2), serve(3)]
+    serve(4)
+    b.register(*({"name": "web", "id": f"#{number}'", "address": f"{NET}.{number}", "port": 8000, **more,
+                  "check": {"tcp": f"{NET}.{number}:8000", "interval": "100ms"}}
+                 for number, more in ((2, {"weights": {"passing": 3}}), (3, {}), (4, {"standby": True}))))
+    within("both servers are listed", lambda: upstreams.exists() and upstreams.read_text().count("server ") == 2)
+    haproxy = subprocess.Popen(["env", f"WEB={NET}.1:8080", "haproxy", "-W", "-db", "-p", pid_file, "-f", EXAMPLE / "frontend.cfg", "-f", upstreams],
+                               stdout=(stage.work / "haproxy.log").open("w"), stderr=subprocess.STDOUT)
+    stage.callback(haproxy.wait)
+    stage.callback(haproxy.terminate)
+    expect_servers(web2=6, web3=2)
+
+    regulars[0].kill()
+    expect_servers(web3=4)
+    regulars[1].kill()
+    expect_servers(web4=4)
+    serve(2)
+    serve(3)
+    expect_servers(web2=6, web3=2)
+
+
+if not shutil.which("haproxy"):
+    print("skipped: haproxy is not installed")
+    sys.exit(77)
+play([haproxy_follows_the_handler_through_a_failure_and_a_recovery])
