@@ -46,7 +46,9 @@ static inline void write_queue_drop_owed(struct write_queue *q)
 /* No feed needs what lies before this position. */
 static inline void write_queue_drop_before(struct write_queue *q, uint64_t position)
 {
-    q->first = position > q->first ? position : q->first;
+    if (position > q->first) {
+        q->first = position;
+    }
 }
 
 #endif
