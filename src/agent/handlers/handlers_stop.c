@@ -9,12 +9,23 @@
 #include "agent/handlers/survivors.h"
 #include "agent/log/log.h"
 
-void handlers_note_stop(struct handlers *h)
+void handlers_note_stop(struct handlers *h, int asking_session)
 {
     for (struct handler *r = h->first; r != NULL; r = r->next) {
         r->ran_at_stop = r->running != NULL;
         if (r->ran_at_stop) {
-            survivors_note(r, r->errand, FATE_MISSED);
+            r->has_asked_to_stop = script_session(r->running) == asking_session;
+            survivors_note(r, r->errand);
+        }
+    }
+}
+
+void handlers_end_wait(struct handlers *h)
+{
+    h->stage = HANDLERS_OVER;
+    for (const struct handler *r = h->first; r != NULL; r = r->next) {
+        if (r->ran_at_stop && r->running != NULL) {
+            survivors_note(r, r->errand);
         }
     }
 }

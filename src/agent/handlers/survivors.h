@@ -15,7 +15,7 @@
 enum survivor_fate {
     FATE_OPEN,   /* nothing is known, so the script runs */
     FATE_DONE,   /* the script reached its end */
-    FATE_KILLED, /* the stop killed it at once, so it runs once more */
+    FATE_KILLED, /* the stop killed it early, so it runs once more */
     FATE_MISSED  /* it did not reach its end, and may have asked for the stop: another run could restart the agent for ever */
 };
 
@@ -27,8 +27,10 @@ int survivors_wrap(struct handler *r, const struct errand *e, struct text *comma
 /* The agent has seen the handler's script for this item end. */
 void survivors_forget_install(const struct handler *r, const struct errand *e);
 
-/* Tells the next agent the fate of e, unless its script still reaches its end. fate is FATE_KILLED or FATE_MISSED. */
-void survivors_note(const struct handler *r, const struct errand *e, enum survivor_fate fate);
+/* Would e count as missed if the stop killed its script now? */
+bool survivors_is_last_run(const struct handler *r, const struct errand *e);
+/* Tells the next agent the fate of e, unless its script still reaches its end. */
+void survivors_note(const struct handler *r, const struct errand *e);
 enum survivor_fate survivors_fate(const struct handler *r, const struct errand *e);
 void survivors_clear_notes(const struct handlers *h);
 

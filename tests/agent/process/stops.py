@@ -225,6 +225,30 @@ def a_script_that_each_stop_kills_runs_twice_at_most(stage: Stage) -> None:
     expect_runs(stage, "upgrade", "upgrade", "missed")
 
 
+def a_script_that_an_impatient_supervisor_kills_runs_once_more(stage: Stage) -> None:
+    """As after `docker stop -t 2`, the agent does not live to see its script die."""
+    a = supervised(stage).start()
+    send_upgrade_and_next(stage, a)
+    for run in 1, 2:
+        within("the script waits", lambda: len(words(stage.work / "sessions")) == run)
+        a.process.terminate()
+        within("it is unready", lambda: not a.get("/v1/problems")["ready"])
+        a.stop(signal.SIGKILL)
+        kill_session(words(stage.work / "sessions")[-1], signal.SIGKILL)
+        a.start()
+    expect_runs(stage, "upgrade", "upgrade", "missed")
+
+
+def a_script_that_is_killed_after_its_own_signal_runs_once(stage: Stage) -> None:
+    script = (f"echo ${{SERF_USER_EVENT:-missed}} >>{stage.work}/got; [ \"$SERF_USER_EVENT\" = upgrade ] || exit 0; "
+              f"pid=$PPID; kill $pid; {UNTIL_GONE}; kill -9 0")
+    a = Agent(stage, "a", 1, "--data-dir", str(stage.work / "data"), "--event-handler", "user,events-missed=" + script).start()
+    a.call("event", "--coalesce=false", "upgrade")
+    assert a.process.wait() == 0
+    a.start().run("event", "--coalesce=false", "next")
+    expect_runs(stage, "upgrade", "missed")
+
+
 def stored_notes_tell_what_has_run(stage: Stage) -> None:
     """The script of `one` has ended, that of `two` was killed once, and that of `three` outlasted the stop."""
     data, got = stage.work / "data", stage.work / "got"
@@ -291,6 +315,8 @@ play([docker_stops_an_agent_with_a_long_and_an_overloaded_handler, a_handler_res
       a_handler_kills_its_agent_and_starts_it, a_handler_lets_its_agent_leave_and_starts_it, the_handler_of_an_item_restarts_its_agent,
       a_script_that_ends_after_it_has_asked_for_the_stop_still_counts, a_handler_leaves_through_a_client_of_serf_and_cleans_up,
       a_script_that_hangs_holds_up_only_its_own_handler_after_a_restart,
+      a_script_that_an_impatient_supervisor_kills_runs_once_more,
+      a_script_that_is_killed_after_its_own_signal_runs_once,
       a_new_agent_starts_as_soon_as_the_leave_returns, a_handler_waits_for_a_supervisor_that_kills_it,
       a_script_that_each_stop_kills_runs_twice_at_most, stored_notes_tell_what_has_run, a_script_has_all_its_input_after_the_agent_has_ended,
       a_stored_marker_tells_which_handler_has_had_an_item, a_memberlist_agent_moves_after_its_failure, a_program_leaves_while_a_seed_is_silent])
