@@ -142,6 +142,17 @@ def a_script_that_ends_after_it_has_asked_for_the_stop_still_counts(stage: Stage
     assert words(got) == ["query", "user"]
 
 
+def the_handler_of_a_query_answers_and_leaves(stage: Stage) -> None:
+    a = Agent(stage, "a", 1, "--event-handler", f"query=echo bye; {sys.argv[1]} leave --rpc-addr {NET}.1:7373").start()
+    b, answers = Agent(stage, "b", 2, "--join", a.ip).start(), stage.work / "answers"
+    within("b has joined", lambda: b.run("members").count("alive") == 2)
+    query = stage.enter_context(subprocess.Popen([sys.argv[1], "query", "--rpc-addr", f"{b.ip}:7373", "--timeout", "90s", "retire"],
+                                                 stdout=stage.enter_context(answers.open("w"))))
+    stage.callback(query.kill)
+    assert a.process.wait() == 0
+    within("the answer arrives", lambda: "bye" in words(answers))
+
+
 def a_handler_leaves_through_a_client_of_serf_and_cleans_up(stage: Stage) -> None:
     """Without SERF_EVENT, the command sends nothing but Serf's request. The supervisor would kill the script."""
     script = f"env -u SERF_EVENT {sys.argv[1]} leave --rpc-addr {NET}.1:7373 && touch {stage.work}/cleaned"
@@ -317,6 +328,7 @@ play([docker_stops_an_agent_with_a_long_and_an_overloaded_handler, a_handler_res
       a_script_that_hangs_holds_up_only_its_own_handler_after_a_restart,
       a_script_that_an_impatient_supervisor_kills_runs_once_more,
       a_script_that_is_killed_after_its_own_signal_runs_once,
+      the_handler_of_a_query_answers_and_leaves,
       a_new_agent_starts_as_soon_as_the_leave_returns, a_handler_waits_for_a_supervisor_that_kills_it,
       a_script_that_each_stop_kills_runs_twice_at_most, stored_notes_tell_what_has_run, a_script_has_all_its_input_after_the_agent_has_ended,
       a_stored_marker_tells_which_handler_has_had_an_item, a_memberlist_agent_moves_after_its_failure, a_program_leaves_while_a_seed_is_silent])
