@@ -153,13 +153,21 @@ def the_handler_of_a_query_answers_and_leaves(stage: Stage) -> None:
     within("the answer arrives", lambda: "bye" in words(answers))
 
 
-def a_handler_leaves_through_a_client_of_serf_and_cleans_up(stage: Stage) -> None:
-    """Without SERF_EVENT, the command sends nothing but Serf's request. The supervisor would kill the script."""
-    script = f"env -u SERF_EVENT {sys.argv[1]} leave --rpc-addr {NET}.1:7373 && touch {stage.work}/cleaned"
+def leave_and_clean_up(stage: Stage, launcher: str) -> None:
+    """The supervisor would kill the script."""
+    script = f"{launcher} {sys.argv[1]} leave --rpc-addr {NET}.1:7373 && touch {stage.work}/cleaned"
     a = Agent(stage, "a", 1, "--event-handler", "user=" + script).start(HEARSAY_KILL_MODE="mixed")
     a.call("event", "--coalesce=false", "retire")
     assert a.process.wait() == 0
     assert (stage.work / "cleaned").exists()
+
+
+def a_handler_leaves_through_a_client_of_serf_and_cleans_up(stage: Stage) -> None:
+    leave_and_clean_up(stage, "env -u SERF_EVENT")  # the command then sends nothing but Serf's request
+
+
+def a_handler_leaves_from_a_new_session_and_cleans_up(stage: Stage) -> None:
+    leave_and_clean_up(stage, "setsid -w")  # as `su -c` does
 
 
 def a_script_that_hangs_holds_up_only_its_own_handler_after_a_restart(stage: Stage) -> None:
@@ -329,6 +337,7 @@ play([docker_stops_an_agent_with_a_long_and_an_overloaded_handler, a_handler_res
       a_script_that_an_impatient_supervisor_kills_runs_once_more,
       a_script_that_is_killed_after_its_own_signal_runs_once,
       the_handler_of_a_query_answers_and_leaves,
+      a_handler_leaves_from_a_new_session_and_cleans_up,
       a_new_agent_starts_as_soon_as_the_leave_returns, a_handler_waits_for_a_supervisor_that_kills_it,
       a_script_that_each_stop_kills_runs_twice_at_most, stored_notes_tell_what_has_run, a_script_has_all_its_input_after_the_agent_has_ended,
       a_stored_marker_tells_which_handler_has_had_an_item, a_memberlist_agent_moves_after_its_failure, a_program_leaves_while_a_seed_is_silent])
