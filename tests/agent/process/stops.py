@@ -35,7 +35,7 @@ def kill_session(leader: str, how: int) -> None:
 
 def docker_stops_an_agent_with_a_long_and_an_overloaded_handler(stage: Stage) -> None:
     data, log = stage.work / "data", stage.work / "got"
-    a = Agent(stage, "a", 1).start()
+    a, late = Agent(stage, "a", 1).start(), Agent(stage, "late", 3).start()
     b = Agent(stage, "b", 2, "--data-dir", str(data), "--snapshot", str(data / "snapshot"), "--join", a.ip,
               "--event-handler", f"user:long=touch {stage.work}/began; {gate(stage, 'go')}; echo long >>{log}",
               "--event-handler", f"user:many=[ -e {stage.work}/go ] || sleep 1; cat >>{log}").start()
@@ -48,8 +48,9 @@ def docker_stops_an_agent_with_a_long_and_an_overloaded_handler(stage: Stage) ->
     b.process.terminate()
     within("it is unready", lambda: not b.get("/v1/problems")["ready"])
     within("it has saved its files", lambda: "a" in words(data / "addresses") and "a" in words(data / "snapshot"))
-    a.run("join", b.ip)
+    late.run("join", b.ip)
     assert b.process.wait(DOCKER_GRACE_S) == 0
+    assert "late" in words(data / "addresses") and "late" in words(data / "snapshot"), "it saves its files again at the end"
     assert not (data / "store.db-wal").exists()
 
     (stage.work / "go").touch()
@@ -302,6 +303,17 @@ def a_script_has_all_its_input_after_the_agent_has_ended(stage: Stage) -> None:
     assert words(work / "got") == [str(size)]
 
 
+def an_agent_that_awaits_its_address_ends_only_at_a_stop(stage: Stage) -> None:
+    log = stage.work / "1.log"
+    agent = stage.enter_context(subprocess.Popen([sys.argv[1], "agent", "--iface", "absent0", "--retry-join", f"{NET}.2"],
+                                                 stdout=stage.enter_context(log.open("w"))))
+    stage.callback(agent.kill)
+    within("it waits", lambda: "has no address" in log.read_text())
+    for number in signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2, signal.SIGPIPE, signal.SIGALRM, signal.SIGTERM:
+        agent.send_signal(number)
+    assert agent.wait() == 0
+
+
 def a_memberlist_agent_moves_after_its_failure(stage: Stage) -> None:
     def start(name: str, number: int, *flags: str) -> Agent:
         return Agent(stage, name, number, "--protocol-personality", "memberlist", "--profile", "local", *flags).start()
@@ -338,6 +350,7 @@ play([docker_stops_an_agent_with_a_long_and_an_overloaded_handler, a_handler_res
       a_script_that_is_killed_after_its_own_signal_runs_once,
       the_handler_of_a_query_answers_and_leaves,
       a_handler_leaves_from_a_new_session_and_cleans_up,
+      an_agent_that_awaits_its_address_ends_only_at_a_stop,
       a_new_agent_starts_as_soon_as_the_leave_returns, a_handler_waits_for_a_supervisor_that_kills_it,
       a_script_that_each_stop_kills_runs_twice_at_most, stored_notes_tell_what_has_run, a_script_has_all_its_input_after_the_agent_has_ended,
       a_stored_marker_tells_which_handler_has_had_an_item, a_memberlist_agent_moves_after_its_failure, a_program_leaves_while_a_seed_is_silent])
