@@ -58,7 +58,32 @@ def haproxy_follows_the_handler_through_a_failure_and_a_recovery(stage: Stage) -
     expect_servers(web2=6, web3=2)
 
 
+RELOADING = """
+import signal, sys, time
+signal.signal(signal.SIGUSR2, signal.SIG_IGN)
+print(flush=True)
+sys.stdin.read()
+signal.signal(signal.SIGUSR2, lambda *_: sys.exit(0))
+while True:
+    time.sleep(0.1)
+"""
+
+
+def the_handler_waits_for_the_end_of_a_reload(stage: Stage) -> None:
+    """The stand-in ignores the signal at first, as HAProxy does during a reload."""
+    upstreams, pid_file = stage.work / "upstreams.cfg", stage.work / "haproxy.pid"
+    proxy = stage.enter_context(subprocess.Popen([sys.executable, "-c", RELOADING], stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+    stage.callback(proxy.kill)
+    proxy.stdout.readline()
+    pid_file.write_text(str(proxy.pid))
+
+    Agent(stage, "a", 1, "--event-handler", f"service:web={EXAMPLE}/write-upstreams {upstreams} {pid_file}").start()
+    within("the list is written", upstreams.exists)
+    proxy.stdin.close()
+    within("the signal arrives", lambda: proxy.poll() == 0)
+
+
 if not shutil.which("haproxy"):
     print("skipped: haproxy is not installed")
     sys.exit(77)
-play([haproxy_follows_the_handler_through_a_failure_and_a_recovery])
+play([haproxy_follows_the_handler_through_a_failure_and_a_recovery, the_handler_waits_for_the_end_of_a_reload])
