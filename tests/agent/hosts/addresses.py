@@ -207,7 +207,7 @@ def only_a_record_outlasts_a_blocked_lan(lab):
     for machine in (old, new):
         machine.drop("iifname eth0")
         machine.start_with_data(*join("100.64.0.1"))
-    throughout(20, "it keeps its address", lambda: "100.64.0.2" not in old.run("members"))
+    throughout(20, "it keeps its address", lambda: "100.64.0.2" not in old.members("any").values())
     for machine in (old, new):
         machine.mend()
     expect_cluster({w: "100.64.0.1", old: "192.168.1.2", new: "100.64.0.3"})

@@ -118,10 +118,10 @@ def a_tagged_member_is_forgotten_soon(lab):
 
     for machine in (spot, plain):
         machine.stop(signal.SIGKILL)
-    within("only the one without the tag stays", lambda: "spot" not in a.run("members") and "plain" in a.members("failed"))
+    within("only the one without the tag stays", lambda: "spot" not in a.members("any") and "plain" in a.members("failed"))
     within("its instance is gone", lambda: "web" not in a.run("service", "list"))
     within("only Serf keeps its own timeout", lambda: set(w.members("failed")) == {"plain", *["spot"] * lab.has_serf})
-    throughout(6, "it stays forgotten", lambda: "spot" not in a.run("members"))
+    throughout(6, "it stays forgotten", lambda: "spot" not in a.members("any"))
 
 
 def tagged_halves_meet_again_through_their_seeds(lab):
@@ -131,7 +131,7 @@ def tagged_halves_meet_again_through_their_seeds(lab):
     expect_cluster({a: "192.168.1.2", b: "192.168.1.3"})
     for machine in (a, b):
         machine.drop("iifname eth0")
-    within("they have forgotten each other", lambda: all(len(machine.run("members").splitlines()) == 1 for machine in (a, b)))
+    within("they have forgotten each other", lambda: all(len(machine.members("any")) == 1 for machine in (a, b)))
     for machine in (a, b):
         machine.mend()
     expect_cluster({a: "192.168.1.2", b: "192.168.1.3"})
