@@ -6,7 +6,7 @@ import sys
 import time
 from pathlib import Path
 
-from lab import PROGRAM, Machine, expect_cluster, expect_no_departure, throughout, within
+from lab import PROGRAM, Machine, expect_cluster, expect_no_departure, throughout, unseen_by, within
 
 SAMPLES = Path(__file__).parent / "../samples"
 BEYOND_PATIENCE_S = 10  # a node that nobody reaches moves after 6 s
@@ -72,7 +72,8 @@ def a_cable_beside_wifi_changes_nothing(lab):
     a.start_with_data(*join("192.168.1.1"))
     await_record(a, "192.168.1.51")
     a.shell("ip address add 192.168.1.50/24 dev eth0")
-    a.restart_unseen_by(w)
+    with unseen_by(w):
+        a.restart()
     assert a.logged("advertising 192.168.1.51 instead of 192.168.1.50")
     expect_to_stay(w, {w: "192.168.1.1", a: "192.168.1.51"})
     expect_no_departure(w)
@@ -85,7 +86,8 @@ def without_a_record_the_cluster_remembers(lab):
     await_record(a, "203.0.113.2")
     a.plug("nomad", "jobs", "172.26.64.1/20")
     (a.data / "own-address").unlink()
-    a.restart_unseen_by(w)
+    with unseen_by(w):
+        a.restart()
     await_record(a, "203.0.113.2")
     assert a.logged("to 203.0.113.2, because the cluster lists its name there") == 1
     throughout(BEYOND_PATIENCE_S, "it stays", lambda: a.runs() and w.members().get("a") == "203.0.113.2")
@@ -97,8 +99,10 @@ def a_private_card_is_taken_only_on_request(lab):
     a = Machine(lab, "a", "eth0 lan 203.0.113.2/24").start_with_data(*join("203.0.113.1"))
     await_record(a, "203.0.113.2")
     a.plug("eth1", "private", "10.1.0.2/24")
-    a.restart()
+    with unseen_by(w):
+        a.restart()
     assert own_address(a) == "203.0.113.2" and a.logged("--advertise NETWORK")
+    expect_cluster({w: "203.0.113.1", a: "203.0.113.2"})
     a.stop(signal.SIGINT)
     a.start(*a.flags, "--advertise", "10.1.0.0/24")
     expect_cluster({w: "203.0.113.1", a: "10.1.0.2"})
@@ -204,7 +208,7 @@ def only_a_record_outlasts_a_blocked_lan(lab):
     old.start_with_data(*join("100.64.0.1"))
     await_record(old, "192.168.1.2")
     old.stop(signal.SIGINT)
-    for machine in (old, new):
+    for machine in (new, old):  # the patience of a record runs from the start
         machine.drop("iifname eth0")
         machine.start_with_data(*join("100.64.0.1"))
     throughout(20, "it keeps its address", lambda: "100.64.0.2" not in old.members("any").values())
@@ -274,7 +278,9 @@ def an_agent_waits_for_its_network_and_follows_it(lab):
     for i, machine in hosts.items():
         within(f"{machine.name} waits", lambda: machine.logged("waiting for up to 60 s"))
         machine.process.send_signal(signal.SIGHUP)
+        machine.process.send_signal(signal.SIGUSR1)
         machine.shell(f"ip address add 100.64.0.{i}/10 dev wg0")
+    for machine in hosts.values():
         machine.await_start()
     expect_cluster({w: "100.64.0.1", **{machine: f"100.64.0.{i}" for i, machine in hosts.items()}})
 

@@ -5,12 +5,14 @@
 import shutil
 
 from addresses import await_record, in_both, join
-from lab import Machine, expect_cluster, expect_no_departure, throughout, within
+from lab import Machine, expect_cluster, expect_no_departure, throughout, unseen_by, within
 
 
 def restart_at(machine, address, *flags):
-    machine.stop()
-    machine.start("--advertise", address, *flags)
+    """The others must still list the old address as alive, or there would be no rival."""
+    with unseen_by(*(other for other in machine.lab.machines if other.process and other is not machine)):
+        machine.stop()
+        machine.start("--advertise", address, *flags)
 
 
 def expect_to_run(machine, witness, address):
@@ -27,7 +29,9 @@ def a_corrected_address_costs_one_leave_and_one_join(lab):
         restart_at(a, address, *join("192.168.1.1"))
         expect_to_run(a, w, address)
         expect_cluster({w: "192.168.1.1", other: "192.168.1.2", a: address})
-        assert [other.logged(f"EventMember{what}: a ") for what in ("Leave", "Join", "Failed")] == [count, count + 1, 0]
+        within("the log has the join", lambda: other.logged("EventMemberJoin: a ") > count)
+        seen = {what: other.logged(f"EventMember{what}: a ") for what in ("Leave", "Join", "Failed")}
+        assert seen == {"Leave": count, "Join": count + 1, "Failed": 0}, seen
 
 
 def a_member_that_missed_the_move_catches_up(lab):
@@ -73,11 +77,11 @@ def a_clone_and_a_second_agent_on_the_host_still_exit(lab):
         machine.plug("docker0", f"guests-{machine.name}", "172.17.0.1/16")
     a.start_with_data(*join("192.168.1.1"))
     await_record(a, "192.168.1.2")
-    a.stop()
-    shutil.copytree(a.data, clone.data)
-    original = a.start(*a.flags).process
+    with unseen_by(w):
+        a.stop()
+        shutil.copytree(a.data, clone.data)
+        original = a.start(*a.flags).process
     expect_cluster({w: "192.168.1.1", a: "192.168.1.2"})
-    w.log.write_text("")  # a probe during the copy finds the port closed, which is a failure
 
     for machine, flags in ((clone, ("--store", "--data-dir", str(clone.data))), (a, ("--bind", ":7947", "--rpc-addr", "127.0.0.1:7374"))):
         machine.launch(*flags, *join("192.168.1.1"), node="a")
