@@ -89,6 +89,7 @@ def the_original_of_a_clone_keeps_its_place(lab):
 
     a.stop()
     within("the stopped original shows as left", lambda: "a" in w.members("left"))
+    within("its service is removed", lambda: b.logged("removed 1 service of a"))
     a.start(*a.flags)
     expect_cluster(everybody)
     within("its service is back", lambda: "1 of 1" in b.run("service", "list"))

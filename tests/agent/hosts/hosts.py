@@ -9,6 +9,7 @@ import survivor
 import twins
 from lab import beside_serf, play
 
-QUICK = [*survivor.TESTS, *addresses.QUICK, *containers.QUICK, *twins.QUICK]
-SLOW = [*addresses.SLOW, *containers.SLOW, *twins.SLOW, *map(beside_serf, [*addresses.WITNESSED, *containers.WITNESSED, *twins.WITNESSED])]
+QUICK = [*survivor.QUICK, *addresses.QUICK, *containers.QUICK, *twins.QUICK]
+SLOW = [*survivor.SLOW, *addresses.SLOW, *containers.SLOW, *twins.SLOW,
+        *map(beside_serf, [*addresses.WITNESSED, *containers.WITNESSED, *twins.WITNESSED])]
 play(QUICK, SLOW)

@@ -111,5 +111,21 @@ def data_on_trial_is_not_served(lab):
     expect_no_stale_answers(a)
 
 
-TESTS = [a_survivor_serves_what_it_has, a_stored_mark_lets_a_survivor_serve, a_new_store_is_not_served,
+def a_refused_agent_serves_nothing(lab):
+    """It brings its data to another cluster."""
+    a, b = pair_with_data(lab)
+    for machine in (a, b):
+        machine.stop()
+    stranger = Machine(lab, "c", "eth0 lan 10.0.0.3/24").start_with_data("--label", "other")
+    Machine(lab, "d", "eth0 lan 10.0.0.4/24").start_with_data("--label", "other", "--join", "10.0.0.3")
+    within("they have met", lambda: "d" in stranger.members())
+    stranger.run("kv", "put", "--copies", "2", "app/mode", "slow")
+
+    a.start_with_data("--consul-addr", "127.0.0.1:8500", "--label", "other", "--retry-join", "10.0.0.3")
+    within("it is refused", lambda: a.logged("problem other-cluster"))
+    expect_no_stale_answers(a)
+
+
+SLOW = [a_refused_agent_serves_nothing]
+QUICK = [a_survivor_serves_what_it_has, a_stored_mark_lets_a_survivor_serve, a_new_store_is_not_served,
          an_evicted_agent_serves_nothing_after_a_restart, data_on_trial_is_not_served]
