@@ -102,11 +102,35 @@ static void a_record_gets_more_patience_and_may_come_late(void **state)
     cards[OVERLAY].lacks_carrier = false;
     assert_true(settles_at(1, OVERLAY, OWN_RECORDED));
 
-    own_address_note_meeting(&own, &cards[LAN].address, SECOND);
+    own_address_note_meeting(&own, &cards[PUBLIC].address, SECOND);
     assert_true(settles_at(60, OVERLAY, OWN_RECORDED));
-    assert_true(settles_at(61, LAN, OWN_MET));
+    assert_true(settles_at(61, PUBLIC, OWN_MET));
     assert_false(own_address_note_listed(&own, &cards[OVERLAY].address));
-    assert_true(settles_at(62, LAN, OWN_PRESENT));
+    assert_true(settles_at(62, PUBLIC, OWN_PRESENT));
+}
+
+static void confirm(void)
+{
+    own_address_note_reached(&own);
+    assert_true(own_address_confirm(&own));
+}
+
+static void a_lone_node_returns_to_its_default_and_stays(void **state)
+{
+    (void)state;
+    own.recorded = cards[OVERLAY].address;
+    assert_true(settles_at(0, OVERLAY, OWN_RECORDED));
+    confirm();
+
+    assert_true(own_address_note_alone(&own));
+    own_address_note_meeting(&own, &cards[LAN].address, 10 * SECOND);
+    assert_true(settles_at(15, OVERLAY, OWN_RECORDED));
+    assert_true(settles_at(16, LAN, OWN_MET));
+    confirm();
+
+    assert_false(own_address_note_alone(&own));
+    own_address_note_meeting(&own, &cards[OVERLAY].address, 20 * SECOND);
+    assert_true(settles_at(200, LAN, OWN_RECORDED));
 }
 
 static void the_list_counts_once_and_only_without_a_record(void **state)
@@ -140,6 +164,7 @@ int main(void)
         cmocka_unit_test_setup(a_node_moves_only_if_nothing_arrives, reset),
         cmocka_unit_test_setup(a_node_moves_three_times_and_never_to_a_passing_address, reset),
         cmocka_unit_test_setup(a_record_gets_more_patience_and_may_come_late, reset),
+        cmocka_unit_test_setup(a_lone_node_returns_to_its_default_and_stays, reset),
         cmocka_unit_test_setup(the_list_counts_once_and_only_without_a_record, reset),
         cmocka_unit_test_setup(a_given_network_beats_all_evidence, reset),
     };

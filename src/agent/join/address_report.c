@@ -37,14 +37,9 @@ static void log_move(void *part, const struct hearsay_event *event)
 
 static void log_kept_address(const struct own_address *own)
 {
-    struct own_address fresh = {.prefers_ipv6 = own->prefers_ipv6, .hears_ipv6 = own->hears_ipv6};
-    struct host_addresses host = machine_list();
-    struct own_choice usual = own_address_choose(&fresh, &host, 0);
-    free(host.at);
-
-    if (!address_same_host(&usual.address, &own->present.address)) {
+    if (!address_same_host(&own->usual, &own->present.address)) {
         log_put(LOG_INFO, "agent: advertising %s instead of %s, because %s; --advertise ADDRESS or --advertise NETWORK chooses another",
-                HOST_TEXT(&own->present.address), HOST_TEXT(&usual.address), reasons[OWN_RECORDED]);
+                HOST_TEXT(&own->present.address), HOST_TEXT(&own->usual), reasons[OWN_RECORDED]);
     }
 }
 

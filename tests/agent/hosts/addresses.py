@@ -128,16 +128,24 @@ def the_default_applies_without_the_flag_or_the_link(lab):
 
 # ---- a node that nobody reaches moves ----
 
-def a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay(lab):
+def a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay(lab, restarts=False):
     a = in_both(lab, "a", 1).start_with_data()
     visitor = at_home(lab, "v", 9).start("--bind", "100.64.0.9", *join("100.64.0.1"))
     await_record(a, "100.64.0.1")
+    if restarts:
+        with unseen_by(visitor):
+            a.restart()
+        expect_cluster({a: "100.64.0.1", visitor: "100.64.0.9"})
     visitor.stop(signal.SIGINT)
     within("the visitor has left", lambda: list(a.members()) == ["a"])
 
     b = Machine(lab, "b", "eth0 lan 192.168.1.2/24").start(*join("192.168.1.1"))
     await_record(a, "192.168.1.1")
     expect_cluster({a: "192.168.1.1", b: "192.168.1.2"})
+
+
+def a_seed_returns_to_its_lan_after_a_restart_too(lab):
+    a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay(lab, restarts=True)
 
 
 def hosts_in_different_homes_move_to_their_overlay(lab):
@@ -361,12 +369,12 @@ QUICK = [a_cable_beside_wifi_changes_nothing, without_a_record_the_cluster_remem
          the_route_to_a_seed_moves_nobody, an_agent_waits_for_its_network_and_follows_it, a_network_keeps_its_address_and_takes_a_port,
          mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind, the_default_applies_without_the_flag_or_the_link]
 SLOW = [the_recipe_for_an_overlay_works, the_wait_ends_after_a_minute, a_lossy_wan_moves_nobody, only_a_record_outlasts_a_blocked_lan,
-        blocked_udp_moves_nobody, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay,
+        blocked_udp_moves_nobody, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay, a_seed_returns_to_its_lan_after_a_restart_too,
         a_private_card_is_taken_only_on_request, a_first_node_without_seeds_moves_too, a_program_follows_the_same_table,
         two_nodes_find_each_other_after_one_join,
         tasks_of_a_swarm_leave_the_ingress_network, hosts_that_only_ipv6_connects_move_there, a_scanner_at_home_confirms_nothing,
         the_remedy_names_the_network_where_a_lan_hides_the_overlay]
 WITHOUT_WITNESS = [the_recipe_for_an_overlay_works, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay,
                    a_network_keeps_its_address_and_takes_a_port, mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind,
-                   the_wait_ends_after_a_minute, two_nodes_find_each_other_after_one_join]
+                   the_wait_ends_after_a_minute, two_nodes_find_each_other_after_one_join, a_seed_returns_to_its_lan_after_a_restart_too]
 WITNESSED = [test for test in QUICK + SLOW if test not in WITHOUT_WITNESS]
