@@ -93,4 +93,4 @@ def a_clone_and_a_second_agent_on_the_host_still_exit(lab):
 
 QUICK = [a_corrected_address_costs_one_leave_and_one_join, a_clone_and_a_second_agent_on_the_host_still_exit]
 SLOW = [a_member_that_missed_the_move_catches_up, a_node_behind_nat_recognises_its_old_address, a_memberlist_node_recognises_its_old_address]
-WITNESSED = [*QUICK, a_node_behind_nat_recognises_its_old_address]
+WITNESSED = [*QUICK, a_member_that_missed_the_move_catches_up, a_node_behind_nat_recognises_its_old_address]
