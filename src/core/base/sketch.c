@@ -12,6 +12,7 @@ static uint64_t scatter(uint64_t z)
     return z ^ z >> 31;
 }
 
+/* The low 16 bits of a fact are a checksum of the others. It tells a cell with one fact from a cell with the XOR of several. */
 static uint64_t with_check(uint64_t fact)
 {
     uint64_t key = fact >> 16;

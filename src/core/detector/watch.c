@@ -214,6 +214,7 @@ void watch_on_change(struct watch *w, struct turn *turn, uint32_t slot, enum mem
 
     bool is_ours = is_ours_to_watch(w, slot);
     bool is_accusation = change == MEMBERS_SUSPECTED || change == MEMBERS_DECLARED;
+
     if (is_accusation && cause->reason == HEARSAY_BECAUSE_DECLARED_DEAD) {
         connection_check_claim(&w->checks, turn, slot);
     } else if (change == MEMBERS_SUSPECTED && is_ours && is_checked_on_suspicion(w, slot)) {

@@ -8,8 +8,8 @@
 #include "core/base/print.h"
 #include "core/wire/msgpack.h"
 
-#define RESPONSE_HEAD_BYTES 64 /* of Serf's message around an answer, without our name */
-#define DOCUMENT_HEAD_BYTES 12 /* of a page */
+#define RESPONSE_HEAD_BYTES 64 /* Serf's message adds this much to an answer, besides our name */
+#define DOCUMENT_HEAD_BYTES 12 /* each page has this much before its content */
 
 struct vital diagnosis_vitals(const struct hearsay_node *node)
 {
@@ -60,6 +60,7 @@ bool diagnosis_answer(const struct diagnosis *d, const struct hearsay_event *eve
     struct hearsay_bytes name = bytes_of_string(event->type == HEARSAY_QUERY ? event->name : "");
     size_t most = *size < DIAGNOSIS_ANSWER_MAX ? *size : DIAGNOSIS_ANSWER_MAX, head = RESPONSE_HEAD_BYTES + strlen(d->name);
     most = most > head ? most - head : 0;
+
     if (msgpack_is(name, DOCUMENT_QUERY)) {
         *size = answer_with_page(d, event->payload, out, most);
     } else if (msgpack_is(name, RECALL_QUERY)) {
@@ -74,18 +75,33 @@ bool diagnosis_answer(const struct diagnosis *d, const struct hearsay_event *eve
     return true;
 }
 
-/* Each ? of the pattern becomes the next text, as the content of a JSON string. Bytes that are no UTF-8 count as Latin-1. */
+/* Appends the text as the content of a JSON string. Bytes that are not UTF-8 count as Latin-1. */
+static bool put_json_text(struct buffer *out, const char *text)
+{
+    bool is_good = true;
+    for (struct hearsay_bytes left = bytes_of_string(text); left.size > 0;) {
+        uint8_t c = left.data[0];
+        bool is_special = c < ' ' || c == '"' || c == '\\';
+        size_t size = is_special ? 0 : utf8_size(left.data, left.size);
+
+        if (size > 0) {
+            is_good &= buffer_append(out, left.data, size);
+        } else {
+            uint8_t escape[] = {'\\', 'u', '0', '0', "0123456789abcdef"[c >> 4], "0123456789abcdef"[c & 15]};
+            is_good &= buffer_append(out, escape, sizeof escape);
+            size = 1;
+        }
+        left = bytes_of(left.data + size, left.size - size);
+    }
+    return is_good;
+}
+
+/* Appends the pattern, with the next text in the place of each question mark. */
 static bool put_json(struct buffer *out, const char *pattern, const char *const *texts)
 {
     bool is_good = true;
     for (; *pattern != '\0'; pattern++) {
-        is_good &= *pattern == '?' || buffer_append(out, pattern, 1);
-        for (struct hearsay_bytes left = bytes_of_string(*pattern == '?' ? *texts++ : ""); left.size > 0;) {
-            uint8_t c = left.data[0], escape[] = {'\\', 'u', '0', '0', "0123456789abcdef"[c >> 4], "0123456789abcdef"[c & 15]};
-            size_t size = c < ' ' || c == '"' || c == '\\' ? 0 : utf8_size(left.data, left.size);
-            is_good &= size == 0 ? buffer_append(out, escape, sizeof escape) : buffer_append(out, left.data, size);
-            left = bytes_of(left.data + size + (size == 0), left.size - size - (size == 0));
-        }
+        is_good &= *pattern == '?' ? put_json_text(out, *texts++) : buffer_append(out, pattern, 1);
     }
     return is_good;
 }
@@ -156,6 +172,7 @@ bool diagnosis_write_problems(const struct diagnosis *d, uint64_t unix_ms, size_
     char ms[24];
     buffer_clear(out);
     bool is_ready = true, is_good = put_json(out, "{\"node\":\"?\",\"problems\":[", &d->name);
+
     const struct hearsay_problem *first = hearsay_problems_next(d->problems, NULL);
     for (const struct hearsay_problem *p = first; p != NULL; p = hearsay_problems_next(d->problems, p)) {
         print_number(&(struct printer){ms, sizeof ms}, unix_ms - (d->now - p->since_us) / 1000, 10);

@@ -101,6 +101,7 @@ static const char *scan_groups(const char *text, uint8_t bytes[16], size_t *size
             *size += 4;
             return rest;
         }
+
         rest = scan_number(group, 16, 4, &value);
         if (rest == NULL) {
             break;
@@ -119,6 +120,7 @@ static const char *scan_v6(const char *text, uint8_t bytes[16])
     if (text[0] != ':' || text[1] != ':') {
         return head_size == 16 ? text : NULL;
     }
+
     text = scan_groups(text + 2, tail, &tail_size);
     memcpy(bytes + 16 - tail_size, tail, tail_size);
     return head_size + tail_size < 16 ? text : NULL;
@@ -131,6 +133,7 @@ static const char *scan_host(const char *text, struct hearsay_address *address)
     if (rest != NULL) {
         return rest;
     }
+
     *address = (struct hearsay_address){.size = 16};
     return scan_v6(text, address->bytes);
 }

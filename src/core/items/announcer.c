@@ -10,7 +10,7 @@
 #define INTERVAL_ASKING_US 100000u
 #define INTERVAL_TRAFFIC_US 250000u
 #define INTERVAL_QUIET_US 2000000u
-#define NEWS_TOLD 16
+#define NEWS_TOLD 16 /* a new item has priority in this many announcements */
 #define NEWS_FANOUT 2
 #define ENTRIES_MAX 32
 #define HOLDER_KEPT_US 10000000u
@@ -87,8 +87,8 @@ static void send_entries(struct announcer *a, struct turn *turn, uint32_t slot, 
         writer_put(&w, entry, sizeof entry);
     }
 
-    size_t beside = w.size + envelope_overhead(turn->envelope) + 5, most = ENTRIES_MAX - (size_t)has_clock;
-    while (most > 1 && beside + most * ITEM_MESSAGE_ENTRY_BYTES > turn->packet_bytes) {
+    size_t overhead = w.size + envelope_overhead(turn->envelope) + 5, most = ENTRIES_MAX - (size_t)has_clock;
+    while (most > 1 && overhead + most * ITEM_MESSAGE_ENTRY_BYTES > turn->packet_bytes) {
         most--;
     }
 
@@ -160,7 +160,7 @@ static bool on_announced_entry(struct announcer *a, struct turn *turn, uint32_t 
 
     struct inventory_item *item = inventory_find(a->inventory, id);
     if (item != NULL && (flags & ITEM_MESSAGE_LACKS) != 0) {
-        item->news |= 1;
+        item->news |= 1; /* the sender lacks it, so it gets priority at least once more */
     }
 
     unsigned offers = ITEM_MESSAGE_OFFERS | ITEM_MESSAGE_OFFERS_EXTENDED | (a->takes_notices ? ITEM_MESSAGE_OFFERS_NOTICE : 0);

@@ -69,6 +69,7 @@ bool uploads_open(struct uploads *s, struct turn *turn, uint32_t stream, const s
         if (u->item != NULL && (is_stale_upload(u, turn) || (u->item == item && u->member == member))) {
             uploads_close(s, turn, u);
         }
+
         if (u->item == NULL) {
             unused = u;
         }
@@ -79,6 +80,7 @@ bool uploads_open(struct uploads *s, struct turn *turn, uint32_t stream, const s
             of_member++;
         }
     }
+
     if (unused == NULL || of_item >= OF_ONE_ITEM || of_member > OF_ONE_MEMBER) {
         return refuse_as_busy(turn, stream);
     }

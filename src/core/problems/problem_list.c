@@ -6,7 +6,8 @@
 
 #include "core/base/print.h"
 
-#define PROBLEM_OVERFLOW_US (600 * PROBLEM_SECOND) /* the entry "..." stands for many, so no rule ends it */
+/* One entry about "..." replaces the problems beyond the limit. Nobody reports its end, so it expires after this time. */
+#define PROBLEM_OVERFLOW_US (600 * PROBLEM_SECOND)
 
 struct hearsay_problems *hearsay_problems_create(const struct hearsay_allocator *allocator, hearsay_problems_observer *observer,
                                                  void *context)
@@ -34,6 +35,7 @@ void hearsay_problems_destroy(struct hearsay_problems *list)
     if (list == NULL) {
         return;
     }
+
     struct hearsay_allocator memory = list->memory;
     list->observer = NULL;
     while (list->first != NULL) {
@@ -64,7 +66,9 @@ static bool has_room_for_problem(const struct hearsay_problems *list, const stru
 {
     unsigned count = 0;
     for (const struct problem_entry *entry = list->first; entry != NULL; entry = entry->next) {
-        count += entry->problem.kind == kind && !is_problem(entry, kind->id, "...");
+        if (entry->problem.kind == kind && !is_problem(entry, kind->id, "...")) {
+            count++;
+        }
     }
     return count < HEARSAY_PROBLEMS_OF_A_KIND;
 }

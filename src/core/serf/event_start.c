@@ -7,8 +7,12 @@
 
 #include "core/base/check.h"
 
-#define PROMPT_STATE_MS 1000   /* a later state may hold new events with low Lamport times, of senders that were cut off */
-#define DATES_DIFFER_US 100000 /* an event that a former run had may seem so much younger than that run's last file */
+/* Only a state sync this soon after the start shows which events are old. A later one may hold new events with low Lamport times, because
+ * their senders were cut off. */
+#define PROMPT_STATE_MS 1000
+
+/* Dates are not exact. An event that the former run has handled may seem to be sent this long after that run stopped. */
+#define DATES_DIFFER_US 100000
 
 static int64_t ms_since(const struct turn *turn, int64_t at)
 {

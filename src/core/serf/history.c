@@ -426,6 +426,7 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
     s->is_anchored |= event_start_judge(&h->start, turn, e->sent_at, past.ltime) == FATE_DELIVER;
     bool is_due = is_readable && s->is_anchored && !e->is_spent;
     bool is_overtaken = e->sent_at < s->succeeded_at; /* it would come after an event that its sender sent later */
+
     if (is_due && !is_overtaken) {
         bytes_copy(name, past.name.data, past.name.size);
         name[past.name.size] = 0;
@@ -442,6 +443,7 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
         event.type = HEARSAY_EVENTS_MISSED;
         turn->counters->events_lost++;
     }
+
     return notify(turn, s, event, e->number + 1, e->sent_at);
 }
 

@@ -15,7 +15,7 @@ bool hearsay_services_has_weights(const struct hearsay_services *s, struct hears
     return offer != NULL && offer->weighted > 0;
 }
 
-/* NULL if it is gone, or if its service has only the default weights. */
+/* Returns NULL if the instance is gone, or if its service has only the default weights. */
 static const struct instance *find_weighted(const struct hearsay_services *s, const struct hearsay_service *service)
 {
     if (!hearsay_services_has_weights(s, service->name)) {
