@@ -126,6 +126,23 @@ static void text_cost(const struct cluster_report *report, FILE *out)
     }
 }
 
+static void text_verdicts(const struct cluster_report *report, FILE *out)
+{
+    fprintf(out, "verdicts         %" PRIu64, report->verdicts);
+    if (report->behind_partition > 0) {
+        fprintf(out, ", of which %" PRIu64 " named a member behind a partition", report->behind_partition);
+    }
+    fputs("\n", out);
+
+    if (report->wrong > 0) {
+        fprintf(out, "wrong verdicts   %" PRIu64 ", of which %" PRIu64 " named a healthy member", report->wrong, report->wrong_of_healthy);
+        if (report->wrong_of_healthy > 0) {
+            fprintf(out, "; %" PRIu64 " of those came from a healthy node", report->wrong_at_healthy);
+        }
+        fputs("\n", out);
+    }
+}
+
 void report_details(const struct cluster_report *report, FILE *out)
 {
     const struct report_sample *last = last_sample(report);
@@ -134,9 +151,7 @@ void report_details(const struct cluster_report *report, FILE *out)
     text_reach(&report->writes, "write", out);
     text_deaths(report, out);
     trouble_report_text(&report->troubles, out);
-    fprintf(out, "verdicts         %" PRIu64 ", behind a partition %" PRIu64 ", wrong %" PRIu64 ", about healthy nodes %" PRIu64
-                 ", at healthy nodes %" PRIu64 "\n",
-            report->verdicts, report->behind_partition, report->wrong, report->wrong_of_healthy, report->wrong_at_healthy);
+    text_verdicts(report, out);
     if (report->indirect_probes > 0) {
         fprintf(out, "indirect pings   %" PRIu64 " probes were answered only through a relay\n", report->indirect_probes);
     }
@@ -198,7 +213,7 @@ void report_conclusion(const struct cluster_report *report, const struct report_
     } else {
         fprintf(out, "All nodes agree on members and tags from %.0f s on.\n", report->converged_s);
     }
-    fputs(report->behind_partition > 0 ? "Nodes that could not reach a member declared it failed, which is right. " : "", out);
+    fputs(report->behind_partition > 0 ? "Nodes that could not reach a member declared it failed, which is right.\n" : "", out);
     if (report->wrong == 0) {
         fputs("No member that ran and could be reached was declared failed.\n", out);
     } else {

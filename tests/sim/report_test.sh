@@ -40,11 +40,13 @@ has text '^The nodes do not agree at the end: 95.0 %'
 # It is right to declare a member failed that is cut off, however that came about. It is wrong if the member is only frozen.
 for fault in partition cut; do
     run "{\"at\": 1, \"fault\": \"$fault\", \"nodes\": \"50%\", \"for\": 35}"
-    has text '^verdicts +200, behind a partition 200, wrong 0,'
+    has text '^verdicts +200, of which 200 named a member behind a partition$'
+    lacks text '^wrong verdicts'
     lacks page 'class="wrong"'
 done
 run '{"at": 1, "fault": "freeze", "nodes": 1, "for": 30}'
 has text '^19 of 19 verdicts were wrong'
+has text '^wrong verdicts +19, of which 0 named a healthy member$'
 has page 'class="wrong"'
 has page '<rect class="fault" x="2.00%" y="20" width="60.10%"'
 
