@@ -14,7 +14,7 @@ from dataclasses import dataclass
 NODES, WRITE_AT, DURATION = 64, 5.5, 25
 PANEL, HEIGHT, RIM = 300, 370, 124
 LEAD_S, REST_S, GLIDE_S = 0.8, 3.0, 0.35
-MODES = {"push": "who knows, tells", "pull": "everybody asks", "push-pull": "both in one call"}
+MODES = {"push": "informed nodes tell", "pull": "everybody asks", "push-pull": "both in one call"}
 STYLE = """svg{font:14px system-ui,-apple-system,'Segoe UI','DejaVu Sans',sans-serif;text-anchor:middle}
 .paper{fill:#fff}.ring{fill:none;stroke:#e1e6ee}.dim{fill:#5d6878}.push{color:#dd5c06}.pull{color:#0a84b5}.push-pull{color:#8a3ffc}
 text{fill:currentColor}circle{fill:currentColor;stroke:currentColor}path{stroke:currentColor;stroke-width:1.2}

@@ -6,7 +6,7 @@ import {$, Pen, TAU, clamp, distance, polar, put, range, reducedMotion} from './
 import {countUntil, message, nodeOf, rangeOf, underWay} from './run.js';
 import {count, name} from './words.js';
 
-const MODES = [{mode: 'push', motto: 'who knows, tells'}, {mode: 'pull', motto: 'everybody asks'}, {mode: 'push-pull', motto: 'both in one call'}];
+const MODES = [{mode: 'push', motto: 'informed nodes tell'}, {mode: 'pull', motto: 'everybody asks'}, {mode: 'push-pull', motto: 'both in one call'}];
 const BEGIN = 5, WRITE_AT = 5.5, GLIDE = 0.35;
 export const places = {}; // of the nodes, as last drawn, by mode
 
