@@ -42,6 +42,7 @@ finds versions '^warning +protocol versions are mixed' "$net.1" "$net.8"
 finds label "^problem +$net.1:7373 closes the connection without an answer: .* is no gossip port" "$net.1" "$net.1:7373"
 finds seed-silent "^warning +nobody answers at $net.99:7946" "$net.1" "$net.99"
 expect 2 '^warning +nobody answers at' "$net.99"
+expect 2 'TCP: Network (is )?unreachable' 192.0.2.1 # this namespace has no routes
 expect 2 "cannot resolve|is no port" "$net.1:99999"
 expect 2 'without an agent, give the address of a member'
 expect 2 'this agent cannot tell its addresses' --rpc-addr "$net.1"
