@@ -59,6 +59,13 @@ nft flush chain ip broken out
 nft add rule ip broken in ip saddr 127.0.0.1 ip daddr "$net.3" tcp dport 7946 reject with tcp reset
 finds tcp-blocked '^problem +h3 answers over UDP, but not over TCP: TCP' "$net.1"
 mend
+is_well_after_one_refusal() { # as if the process started between the connection and the pings
+    mend
+    nft add rule ip broken in ip saddr 127.0.0.1 ip daddr "$net.3" tcp dport 7946 tcp flags == syn numgen inc mod 1000 == 0 reject with tcp reset
+    says 0 'they agree' "$net.1"
+}
+within "a start is no firewall" is_well_after_one_refusal
+mend
 drop ip saddr 127.0.0.1 ip daddr "$net.3" udp dport 7946 numgen inc mod 3 == 0
 finds packet-loss '^warning +1[12] of 35 pings to h3 were lost' "$net.1"
 mend
