@@ -393,6 +393,55 @@ static void a_late_member_is_slow_and_not_blocked(void **state)
     expect_kinds("slow");
 }
 
+/* One incident has these words, and explains all findings. */
+static void expect_incident(const char *words)
+{
+    struct incidents incidents;
+    judge();
+    struct evidence *e = diagnosis_of_incidents(&c, &f, &incidents);
+    json_t *list = diagnosis_list_incidents(&c, &incidents);
+    char *text = json_dumps(list, 0);
+
+    if (incidents.count != 1 || strstr(text, words) == NULL) {
+        fail_msg("'%s' is not one incident with '%s'", text, words);
+    }
+    for (size_t i = 0; i < f.count; i++) {
+        assert_int_equal(f.at[i].incident, 0);
+    }
+
+    free(text);
+    json_decref(list);
+    incidents_deinit(&incidents);
+    evidence_destroy(e);
+}
+
+/* The answers wait in a queue, which drops half of them. */
+static void saturate(uint32_t look, uint64_t delay_ms)
+{
+    struct inspection *i = &c.looks[look].inspection;
+    i->pings = 35;
+    i->acks = 17;
+    i->connect_us = i->rtt_least_us = i->rtt_most_us = delay_ms * 1000;
+    i->rtt_sum_us = i->acks * i->rtt_least_us;
+    i->clock_ahead_ms = -(int64_t)delay_ms / 2;
+}
+
+static void a_saturated_link_is_neither_loss_nor_a_clock(void **state)
+{
+    (void)state;
+    PICTURE("AAA", "AAA", "AAA");
+    saturate(2, 700);
+    expect_incident("The link to n2 is slow");
+    expect_kinds("packet-loss slow");
+
+    PICTURE("AAA", "AAA", "AAA");
+    c.observations[0].is_local = true;
+    saturate(1, 1300);
+    saturate(2, 1300);
+    expect_incident("The link to n0 is slow");
+    expect_kinds("slow");
+}
+
 static void translates(enum product_kind product, const char *ours, const char *theirs)
 {
     char *got = dialect_translate(product, ours);
@@ -484,6 +533,7 @@ int main(void)
         cmocka_unit_test(one_side_that_remembers_is_no_proof_of_a_partition),
         cmocka_unit_test(two_clocks_need_a_third_to_decide),
         cmocka_unit_test(a_late_member_is_slow_and_not_blocked),
+        cmocka_unit_test(a_saturated_link_is_neither_loss_nor_a_clock),
         cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),

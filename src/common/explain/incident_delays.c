@@ -72,6 +72,15 @@ void rule_seen_stalls(struct incidents *all, uint32_t p)
     }
 }
 
+/* The asker's slow link explains why a member that nobody suspects has not answered it. */
+static void excuse_focus(struct incidents *all)
+{
+    const struct evidence *e = all->evidence;
+    if (e->focus != NOBODY && e->parties[e->focus].status == HEARSAY_ALIVE && e->parties[e->focus].reply == REPLY_MISSING) {
+        incident_add(incidents_share(all, CAUSE_SLOW_LINK), e->focus, ROLE_AFFECTED, e->now_ms);
+    }
+}
+
 /* If nobody answers the asker in time, the slow link is its own. Of two members, it may be that of either. */
 void find_slow_links(struct incidents *all)
 {
@@ -93,6 +102,7 @@ void find_slow_links(struct incidents *all)
             incident_prove(incident, "It may be the link of either; ping a third host from both.");
         } else if (is_own) {
             incident_prove(incident, "No other member answers it in time either.");
+            excuse_focus(all);
         }
     }
 }
