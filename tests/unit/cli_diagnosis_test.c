@@ -442,6 +442,17 @@ static void a_saturated_link_is_neither_loss_nor_a_clock(void **state)
     expect_kinds("slow");
 }
 
+static void bad_paths_from_outside_may_be_our_own_fault(void **state)
+{
+    (void)state;
+    PICTURE("AAA", "AAA", "AAA");
+    for (uint32_t i = 0; i < c.look_count; i++) {
+        c.looks[i].inspection.acks = 0;
+    }
+    expect_incident("the fault may be its own");
+    expect_kinds("udp-blocked");
+}
+
 static void translates(enum product_kind product, const char *ours, const char *theirs)
 {
     char *got = dialect_translate(product, ours);
@@ -534,6 +545,7 @@ int main(void)
         cmocka_unit_test(two_clocks_need_a_third_to_decide),
         cmocka_unit_test(a_late_member_is_slow_and_not_blocked),
         cmocka_unit_test(a_saturated_link_is_neither_loss_nor_a_clock),
+        cmocka_unit_test(bad_paths_from_outside_may_be_our_own_fault),
         cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),

@@ -103,6 +103,16 @@ static bool is_only_witness(const struct evidence *e, uint32_t party)
     return true;
 }
 
+static bool are_all_from_outside(const struct evidence *e, const struct bad_paths *paths)
+{
+    for (size_t i = 0; i < paths->count; i++) {
+        if (paths->at[i].fact->observer != e->asker) {
+            return false;
+        }
+    }
+    return e->parties[e->asker].status == HEARSAY_NONE;
+}
+
 static void prove(const struct evidence *e, struct incident *incident, const struct bad_paths *paths, const struct fact *example)
 {
     uint32_t first = incident_first(e, incident), listed = parties_listed(e);
@@ -113,7 +123,10 @@ static void prove(const struct evidence *e, struct incident *incident, const str
     } else if (example->text != NULL) {
         incident_prove(incident, "%s reports: %s", e->parties[example->observer].shown, example->text);
     }
-    if (incident->member_count == 1 && is_only_witness(e, first)) {
+    if (2 * incident->member_count >= listed && are_all_from_outside(e, paths)) {
+        incident_prove(incident,
+                       "Only paths from this host were tested, so the fault may be its own. Run doctor on a member's host first.");
+    } else if (incident->member_count == 1 && is_only_witness(e, first)) {
         incident_prove(incident, "Only the paths of %s were tested, so other members may have the same fault.", e->parties[first].shown);
     } else if (incident->member_count == 1 && paths->count > 1) {
         incident_prove(incident, "The bad paths have %s in common.", e->parties[first].shown);
