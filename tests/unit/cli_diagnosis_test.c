@@ -453,6 +453,23 @@ static void bad_paths_from_outside_may_be_our_own_fault(void **state)
     expect_kinds("udp-blocked");
 }
 
+static void many_former_names_at_one_address_are_a_loop(void **state)
+{
+    (void)state;
+    for (uint32_t former = 2; former <= 3; former++) {
+        PICTURE("A");
+        c.observations[0].product.kind = PRODUCT_ALERTMANAGER;
+        for (uint32_t i = 0; i < former; i++) {
+            uint32_t subject = census_subject(&c, (const char[]){(char)('a' + i), '\0'});
+            c.subjects[subject].tenant = 0;
+        }
+
+        judge();
+        assert_int_equal(findings_serious(&f), former == 3);
+        expect_kinds("address-reused");
+    }
+}
+
 static void translates(enum product_kind product, const char *ours, const char *theirs)
 {
     char *got = dialect_translate(product, ours);
@@ -546,6 +563,7 @@ int main(void)
         cmocka_unit_test(a_late_member_is_slow_and_not_blocked),
         cmocka_unit_test(a_saturated_link_is_neither_loss_nor_a_clock),
         cmocka_unit_test(bad_paths_from_outside_may_be_our_own_fault),
+        cmocka_unit_test(many_former_names_at_one_address_are_a_loop),
         cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),
