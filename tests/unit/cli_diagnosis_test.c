@@ -470,6 +470,17 @@ static void many_former_names_at_one_address_are_a_loop(void **state)
     }
 }
 
+static void consul_keeps_datacenters_apart(void **state)
+{
+    (void)state;
+    PICTURE("AA.", "AA.", "..A");
+    strcpy(c.observations[0].product.datacenter, "dc1");
+    strcpy(c.observations[2].product.datacenter, "dc2");
+    judge();
+    assert_non_null(strstr(f.at[0].sentence, "datacenter dc1 and the second in dc2"));
+    expect_kinds("fragments");
+}
+
 static void translates(enum product_kind product, const char *ours, const char *theirs)
 {
     char *got = dialect_translate(product, ours);
@@ -564,6 +575,7 @@ int main(void)
         cmocka_unit_test(a_saturated_link_is_neither_loss_nor_a_clock),
         cmocka_unit_test(bad_paths_from_outside_may_be_our_own_fault),
         cmocka_unit_test(many_former_names_at_one_address_are_a_loop),
+        cmocka_unit_test(consul_keeps_datacenters_apart),
         cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),
