@@ -481,6 +481,16 @@ static void consul_keeps_datacenters_apart(void **state)
     expect_kinds("fragments");
 }
 
+static void another_product_behind_the_seed_is_no_split_brain(void **state)
+{
+    (void)state;
+    PICTURE("A.", ".A");
+    c.observations[0].seed = c.observations[1].seed = 1;
+    c.observations[0].product.kind = PRODUCT_ALERTMANAGER;
+    judge();
+    expect_kinds("fragments personality");
+}
+
 static void translates(enum product_kind product, const char *ours, const char *theirs)
 {
     char *got = dialect_translate(product, ours);
@@ -576,6 +586,7 @@ int main(void)
         cmocka_unit_test(bad_paths_from_outside_may_be_our_own_fault),
         cmocka_unit_test(many_former_names_at_one_address_are_a_loop),
         cmocka_unit_test(consul_keeps_datacenters_apart),
+        cmocka_unit_test(another_product_behind_the_seed_is_no_split_brain),
         cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),
