@@ -111,7 +111,15 @@ static struct {
     struct places names; /* with the time of the order, and without addresses */
     uint64_t orders;
     bool is_listening;
+    void (*forget)(void *context, const char *name);
+    void *context;
 } removed;
+
+void missing_on_removal(void (*forget)(void *context, const char *name), void *context)
+{
+    removed.forget = forget;
+    removed.context = context;
+}
 
 static void forget_removals(void *agent)
 {
@@ -134,6 +142,9 @@ void missing_remove(struct agent *agent, const char *name)
     }
     places_set(&removed.names, name, &(struct hearsay_address){0}, false, agent_unix_ms(agent) / 1000 + 1);
     removed.orders++;
+    if (removed.forget != NULL) {
+        removed.forget(removed.context, name);
+    }
 
     if (!removed.is_listening) {
         agent_listen(agent, EVENT(HEARSAY_MEMBER_JOIN), on_return, agent);

@@ -19,6 +19,8 @@ bool missing_json(const struct agent *agent, size_t rows, struct text *out);
 
 /* An operator has run force-leave with a name that is no member's. The agent tells that as a fact, until the member joins. */
 void missing_remove(struct agent *agent, const char *name);
+/* Each such order also calls `forget`, which takes the name out of the book on disk. */
+void missing_on_removal(void (*forget)(void *context, const char *name), void *context);
 /* Counts these orders. */
 uint64_t missing_removals(void);
 /* Sets items to those of the field "removed" of the document "problems". */
