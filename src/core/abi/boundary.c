@@ -27,6 +27,7 @@ static bool hand_out(bool is_filled, void *theirs, size_t their_size, const void
     return true;
 }
 
+/* Copies the caller's struct into ours. Fields that the caller does not know are zeroed. */
 static void take_in(void *ours, size_t size, const void *theirs, size_t their_size)
 {
     memset(ours, 0, size);
@@ -185,6 +186,7 @@ static void take_options(struct hearsay_options *ours, const struct hearsay_opti
         ours->extensions = ours->healing || ours->announce_abilities; /* the memberlist profile clears both */
     }
 
+    /* A wrong size shows that no profile has filled in the options. It must stay wrong, so that the check rejects them. */
     ours->size = theirs->size == layout->size ? sizeof *ours : 0;
 }
 
@@ -194,6 +196,7 @@ static void give_options(struct hearsay_options *theirs, const struct hearsay_la
     theirs->size = layout->size;
 }
 
+/* Applies a profile that sets all options. */
 static void fill(struct hearsay_options *options, const struct hearsay_layout *layout, void (*inside)(struct hearsay_options *options))
 {
     struct hearsay_options ours;
@@ -207,6 +210,7 @@ static void fill(struct hearsay_options *options, const struct hearsay_layout *l
     give_options(options, layout, &ours);
 }
 
+/* Applies a profile that changes only some of the options. */
 static void amend(struct hearsay_options *options, const struct hearsay_layout *layout, void (*inside)(struct hearsay_options *options))
 {
     struct hearsay_options ours;
@@ -240,7 +244,7 @@ void hearsay_options_cassandra_as(struct hearsay_options *options, const struct 
     amend(options, layout, hearsay_inside_options_cassandra);
 }
 
-/* Does the caller's struct have a field for this numeric option? */
+/* Does the caller's struct have a field for this numeric option? Part 1 of the layout holds all numeric options. */
 static bool has_field(const struct hearsay_layout *layout, const char *name)
 {
     size_t count = layout->parts[1].size / sizeof(uint32_t);

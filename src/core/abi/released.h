@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The struct layouts of 0.1.0, the first release. Its programs do not pass their layouts, so the library must know them. Nothing here
- * ever changes. A struct that contains no others needs only a size, which ends with its last field of that release.
+ * The struct layouts of 0.1.0, the first release. Its programs do not pass their layouts, so the library must know them. Nothing here ever
+ * changes. A struct that contains no others needs no copy here: RELEASED_SIZE measures today's struct up to the last field that 0.1.0 had.
  */
 #ifndef HEARSAY_ABI_RELEASED_H
 #define HEARSAY_ABI_RELEASED_H
