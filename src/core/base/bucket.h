@@ -2,6 +2,8 @@
  *
  * A token bucket for rate limits. It needs only one number, the instant at which it is full again, and no timer (the generic cell rate
  * algorithm).
+ *
+ * Tokens are measured in time: at 100 packets a second, one packet costs 10,000 us. burst_us is the size of the bucket.
  */
 #ifndef HEARSAY_BASE_BUCKET_H
 #define HEARSAY_BASE_BUCKET_H
@@ -9,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define BUCKET_BURST_US 250000u /* usually, this much of a rate may be used at once */
+#define BUCKET_BURST_US 250000u /* the usual size: the tokens of a quarter second */
 
 /* The first instant at which the bucket has tokens again. It may lie in the past. */
 static inline uint64_t bucket_ready_at(uint64_t full_at, uint64_t burst_us)
@@ -20,7 +22,10 @@ static inline uint64_t bucket_ready_at(uint64_t full_at, uint64_t burst_us)
 /* Takes tokens even if the bucket has too few. */
 static inline void bucket_charge(uint64_t *full_at, uint64_t now, uint64_t cost_us)
 {
-    *full_at = (*full_at > now ? *full_at : now) + cost_us;
+    if (*full_at < now) {
+        *full_at = now;
+    }
+    *full_at += cost_us;
 }
 
 /* Takes the whole cost if the bucket has any tokens left, so one large cost may overdraw it. */

@@ -6,6 +6,8 @@
 #ifndef HEARSAY_CORE_BASE_JOIN_FAULT_H
 #define HEARSAY_CORE_BASE_JOIN_FAULT_H
 
+/* REFUSED: the host refused the connection. KEY: the keys differ. CLUSTER: the peer is in another cluster. UNDECIDED: this node is on trial
+ * and must wait (lifecycle/belonging.h). */
 enum join_fault { JOIN_FAULT_OTHER, JOIN_FAULT_REFUSED, JOIN_FAULT_KEY, JOIN_FAULT_CLUSTER, JOIN_FAULT_UNDECIDED };
 
 #endif

@@ -5,6 +5,7 @@
  */
 #include "core/base/sketch.h"
 
+/* The finaliser of SplitMix64. */
 static uint64_t scatter(uint64_t z)
 {
     z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);

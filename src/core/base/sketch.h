@@ -15,7 +15,7 @@
 #define SKETCH_CELLS (SKETCH_ROWS * SKETCH_WIDE)
 
 struct sketch {
-    uint64_t sum;
+    uint64_t sum; /* the XOR of all facts */
     uint64_t cells[SKETCH_ROWS][SKETCH_WIDE];
 };
 
@@ -23,7 +23,7 @@ struct sketch {
 uint64_t sketch_fact(uint64_t hash);
 /* Adds the fact, or removes it if it is there. Does nothing for 0. */
 void sketch_toggle(struct sketch *s, uint64_t fact);
-/* Adds `from` to the first `width` cells of each row. width divides SKETCH_WIDE. */
+/* XORs the cells of `from` into the first `width` cells of each row, and leaves `sum` alone. width must divide SKETCH_WIDE. */
 void sketch_fold(struct sketch *s, const struct sketch *from, unsigned width);
 /* Extracts the facts from a sketch of this width. Returns true if it is empty afterwards. An overfull sketch sometimes yields a false
  * fact. */
