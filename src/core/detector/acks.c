@@ -11,8 +11,8 @@
 
 /* What an ack shows about its sender. */
 enum ack_origin {
-    ACK_UNEXPECTED, /* nobody waited for it; it may answer the former owner of our address */
-    ACK_AWAITED,
+    ACK_UNEXPECTED, /* it proves nothing by itself; it may answer the former owner of our address */
+    ACK_AWAITED,    /* a part of the detector waited for it, so it comes from our cluster */
     ACK_OF_THE_DEAD /* it comes from the address of a dead member, which may belong to another cluster by now */
 };
 
@@ -109,7 +109,7 @@ static enum ack_origin route_ack(struct arrival *a, struct ping ping, const stru
     return ACK_UNEXPECTED;
 }
 
-/* Did the member that we pinged send this ack itself? */
+/* Did the member that we pinged send this ack itself? If the ack shows a new alias, a->from becomes the member's advertised address. */
 static bool is_from_target(struct arrival *a, const struct ping *ping, uint32_t sequence)
 {
     struct detector *d = a->detector;

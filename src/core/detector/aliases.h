@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * A member is known by its name. Its datagrams may come from another address than it advertises: the host has several, or something
- * translates them. That address becomes its alias when an ack comes from there for a ping that went to the advertised address. Datagrams
- * from an alias then count as coming from the advertised address. So answers never go to an address that the member list does not have.
+ * A member's datagrams may come from another address than it advertises, because of NAT or because its host has several. If we ping the
+ * advertised address and the ack comes from another, that one becomes the member's alias. Datagrams from an alias then count as coming from
+ * the advertised address, so our answers still go only to addresses in the member list.
  */
 #ifndef HEARSAY_DETECTOR_ALIASES_H
 #define HEARSAY_DETECTOR_ALIASES_H

@@ -13,7 +13,8 @@
 #include "core/detector/detector.h"
 
 #define TRIES_MAX 8 /* to find witnesses, since packets get lost and witnesses fail too */
-/* Attempts that get no answer at all. We repeat them because the news of a death comes only once, but not while several checks run. */
+/* The limit for attempts that get no answer at all. The news of a death comes only once, so one lost packet should not end the check. While
+ * several checks run, we repeat none. */
 #define SILENT_ATTEMPTS_MAX 3
 
 enum check_stage {
@@ -138,7 +139,7 @@ static bool was_reached(const struct connection_checks *s, uint32_t slot)
     return (connection_check_noted(s, slot) & CHECK_REACHED) != 0;
 }
 
-/* Returns what we tell an asker after the member has refused us. */
+/* Returns our answer as a witness after the member has refused us. The refusal proves nothing if we have never reached it. */
 static uint32_t statement(const struct connection_checks *s, uint32_t slot)
 {
     return was_reached(s, slot) ? WATCH_SAYS_REFUSED : WATCH_CANNOT_SAY;
@@ -156,6 +157,7 @@ static void start_attempt(struct connection_checks *s, struct turn *turn, struct
     c->stream = s->detector->connect(s->detector, turn, c->slot, turn->options->probe_timeout_ms);
 }
 
+/* Answers a member that has asked us as a witness. `what` is a bit of watch_words.h, or 0 if the checked member lives. */
 static void tell(struct turn *turn, const struct hearsay_address *to, uint32_t sequence, uint32_t what)
 {
     uint8_t bytes[64];
@@ -490,6 +492,7 @@ bool connection_check_on_ack(struct connection_checks *s, struct turn *turn, con
         return false;
     }
 
+    /* Only a witness that was refused sets one of these bits. Any other ack shows that the member lives. */
     bool is_statement = (ack->abilities & (WATCH_SAYS_REFUSED | WATCH_CANNOT_SAY)) != 0;
     if (!is_statement && c->stage != FINE) {
         on_fine(turn, c);

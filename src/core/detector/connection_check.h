@@ -18,7 +18,8 @@
 #define CHECKS_MAX 64 /* at a time; the suspicion timers handle further members */
 #define CHECK_ASKERS_MAX 8
 
-/* The number of members that watch each member: all that must be refused, and one spare, since a watcher may have failed too. */
+/* The number of members that watch each member: the one that notices the crash, its witnesses, and one spare, since a watcher may have
+ * failed too. */
 static inline uint32_t connection_check_watchers(const struct turn *turn)
 {
     return turn->options->watch_witnesses + 2;
@@ -57,13 +58,14 @@ void connection_check_on_refused(struct connection_checks *s, struct turn *turn,
 /* Takes an ack from the checked member or from a witness. Returns false if no check waits for it. */
 bool connection_check_on_ack(struct connection_checks *s, struct turn *turn, const struct message_ack *ack,
                              const struct hearsay_address *from);
-/* Declares the members dead whose death was claimed after they had refused us. This must wait until claims.c has finished with the
- * claim. */
+/* Declares the deaths that connection_check_claim could confirm at once, because the member had just refused us. That function runs inside
+ * claims.c, which must finish with the claim first. */
 void connection_checks_flush(struct connection_checks *s, struct turn *turn);
 void connection_check_on_timer(struct connection_checks *s, struct turn *turn, uint32_t number);
 
 /* A refusal counts only if a connection to the member has succeeded before, because a firewall may always have blocked us. */
 enum { CHECK_TRIED = 1, CHECK_REACHED = 2 };
+/* Replaces the member's CHECK_ bits. */
 void connection_check_note(struct connection_checks *s, struct turn *turn, uint32_t slot, unsigned bits);
 unsigned connection_check_noted(const struct connection_checks *s, uint32_t slot);
 /* Connects once, to learn whether this node can reach the member's port. */

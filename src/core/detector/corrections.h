@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Options that are each in range can together switch failure detection off. A node starts with them all the same, since earlier releases
- * did. It replaces the useless values and keeps a record for the list of problems.
+ * Some values of the probe options are within their ranges, but break failure detection. Earlier releases accepted them, so a node must
+ * still start. It replaces these values, and records each for the list of problems.
  */
 #ifndef HEARSAY_DETECTOR_CORRECTIONS_H
 #define HEARSAY_DETECTOR_CORRECTIONS_H

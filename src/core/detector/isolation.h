@@ -28,7 +28,7 @@ struct isolation {
     uint64_t heard_at;        /* the start of the last round that got enough answers */
     uint64_t began_at;        /* of the present isolation */
     uint64_t ended_at;        /* of the last isolation; a ping sent before then may never have arrived */
-    uint64_t ending_until;    /* processes are ending: until then we also dial controls, and a refusal is an answer */
+    uint64_t ending_until;    /* after a crash: until then we also dial controls, and a refusal counts as an answer */
 };
 
 static inline bool isolation_holds(const struct isolation *isolation)
@@ -44,8 +44,8 @@ static inline uint64_t isolation_last_at(const struct isolation *isolation, cons
 
 /* Pings some controls, unless the last round is still fresh. `except` is a slot to leave out, or MEMBERS_NONE. */
 void isolation_ask(struct detector *d, struct turn *turn, uint32_t except);
-/* Does the same with fewer pings while the link is well, for occasions on which every member asks. If too few answer, a full round
- * follows. */
+/* Does the same with fewer pings if our link seems healthy. Final probes use this, because all members send them at the same time. If too
+ * few answer, a full round follows. */
 void isolation_ask_briefly(struct detector *d, struct turn *turn, uint32_t except);
 /* Returns true if the sequence belongs to a control. */
 bool isolation_on_ack(struct detector *d, struct turn *turn, uint32_t sequence);
@@ -55,7 +55,7 @@ void isolation_on_round(struct detector *d, struct turn *turn);
 bool isolation_is_alone(const struct isolation *isolation);
 /* How many of the last controls have not answered; 0 if they were pinged just now, or longer ago than fresh_us. */
 uint32_t isolation_silent_controls(const struct isolation *isolation, const struct turn *turn, uint64_t fresh_us);
-/* May the silence of a member that was pinged at this time lead to a suspicion (blame), or to its death (verdict)? */
+/* A member was pinged at this time and stayed silent. May we suspect it (blame)? May we declare it dead (verdict)? */
 bool isolation_allows_blame(const struct detector *d, const struct turn *turn, uint64_t pinged_at);
 bool isolation_allows_verdict(const struct detector *d, const struct turn *turn, uint64_t pinged_at);
 /* For how long this node has been isolated; 0 = it is not. */

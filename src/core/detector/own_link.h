@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The states of this node's own link to the cluster. isolation.h pings a few members, the controls, and feeds the outcome into this table.
- * Two rounds in a row must stay unanswered before the node calls itself isolated.
+ * Two rounds in a row must get too few answers before the node calls itself isolated.
  */
 #ifndef HEARSAY_DETECTOR_OWN_LINK_H
 #define HEARSAY_DETECTOR_OWN_LINK_H
@@ -11,8 +11,8 @@
 enum own_link {
     OWN_LINK_WELL,     /* enough controls have answered, or none was needed */
     OWN_LINK_ASKING,   /* a round of controls is under way */
-    OWN_LINK_DOUBTED,  /* one round stayed unanswered, and the next is under way */
-    OWN_LINK_ISOLATED, /* two or more rounds stayed unanswered */
+    OWN_LINK_DOUBTED,  /* one round got too few answers, and the next is under way */
+    OWN_LINK_ISOLATED, /* two or more rounds got too few answers */
     OWN_LINK_DESERTED, /* the node is isolated, and has nobody left to ask */
     OWN_LINK_RETRYING, /* it was deserted, and asks again */
     OWN_LINK_STATES
@@ -51,7 +51,7 @@ static inline bool own_link_is_asking(enum own_link state)
     return state != OWN_LINK_WELL && state != OWN_LINK_DESERTED;
 }
 
-/* Did the round before the present one stay unanswered? */
+/* Did the round before the present one get too few answers? */
 static inline bool own_link_has_missed(enum own_link state)
 {
     return state == OWN_LINK_DOUBTED || state == OWN_LINK_ISOLATED;

@@ -9,12 +9,13 @@
 #include "core/detector/detector.h"
 #include "core/spread/packing.h"
 
-#define PAIRS 4       /* of pings in each round but the first */
+#define PAIRS 4       /* each round but the first sends this many large and small pings */
 #define TEST_ROUNDS 4 /* a path that loses a fifth of all packets loses so many large pings once in 500,000 tests */
 #define RETRY_US 60000000u
 #define KNOWN_US 20000000u
 
-/* UDP payloads. The first fills an Ethernet frame with IPv6's header, as TCP's segments do. */
+/* The sizes of UDP payloads that we try, largest first. The first fills an Ethernet frame over IPv6, so it also tests whether full TCP
+ * segments pass. */
 static const uint16_t sizes[] = {1452, 1400, 1200, 1000, 548};
 #define SIZES (sizeof sizes / sizeof sizes[0])
 
@@ -23,7 +24,7 @@ uint32_t packet_size_limit(const struct packet_size *p)
     return p->limit == 0 ? 0 : sizes[p->limit];
 }
 
-/* Decoders ignore what follows the ping. Random bytes keep it from being compressed. */
+/* Sends a ping that is padded to the tested size. Decoders ignore the padding. It is random, so that compression cannot shrink it. */
 static void send_large(struct detector *d, struct turn *turn, struct packet_size *p)
 {
     uint8_t bytes[1500];

@@ -17,13 +17,13 @@ struct detector;
 struct packet_size {
     uint32_t slot, first_sequence;                  /* of the running test */
     uint32_t large, small;                          /* the acks for its large and its small pings */
-    uint8_t size, rounds;                           /* which size it tries, and in how many rounds so far; 0 rounds = no test runs */
+    uint8_t size, rounds;                           /* the index of the tested size, and the rounds so far; 0 = no test runs */
     uint8_t limit;                                  /* the index of the size that passes; 0 = the full size */
     uint32_t limited_by;                            /* the slot of the member whose path set the limit */
     uint64_t since, retry_at;                       /* when the limit began (host time), and when we try the full size again */
     uint64_t due_at;                                /* the deadline for the acks of this round */
     uint32_t known[PACKET_SIZE_KNOWN], known_count; /* slots that were tested lately */
-    uint64_t known_until;
+    uint64_t known_until;                           /* when `known` is cleared */
 };
 
 void packet_size_on_round(struct detector *d, struct turn *turn);

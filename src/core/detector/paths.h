@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * What this node has measured about the network path to each member. Only unusual paths have an entry, so a healthy LAN needs no memory.
- * This file stores the entries; round_trips.c, survey.c and troubles.c each fill in one part.
+ * This file stores the entries; round_trips.c, survey.c, aliases.c and troubles.c each fill in one part.
  */
 #ifndef HEARSAY_DETECTOR_PATHS_H
 #define HEARSAY_DETECTOR_PATHS_H
@@ -33,10 +33,10 @@ struct path {
     struct episode {
         uint64_t first_at, last_at; /* host time */
         uint32_t count;             /* 0 = none lately */
-    } failures, strays;             /* strays: pings that it sent from another host while it counted as failed */
-    struct hearsay_address seen_at;
-    uint32_t relayed;             /* signs in a row that only relays reach it */
-    struct hearsay_address alias; /* see aliases.h; size 0 = none */
+    } failures, strays;             /* its deaths; its pings from another host while we listed it as failed */
+    struct hearsay_address seen_at; /* the source of the last such ping */
+    uint32_t relayed;               /* how often in a row only relays have reached it */
+    struct hearsay_address alias;   /* see aliases.h; size 0 = none */
 };
 
 struct paths {
@@ -57,7 +57,8 @@ void paths_forget(struct paths *p, uint32_t slot);
 /* Removes the entries that hold no measurement. */
 void paths_sweep(struct paths *p, const struct hearsay_allocator *memory);
 
-/* Two signs in a row that only relays reach a member make a note in the flight recorder. The next direct answer makes another. */
+/* These report how the member has answered. The flight recorder gets a note when only relays have reached it twice in a row, and another at
+ * its next direct answer. `path` may be NULL. */
 void paths_on_relayed(struct path *path, struct turn *turn, const char *name);
 void paths_on_direct(struct path *path, struct turn *turn, const char *name);
 /* Do only relays reach the member in this slot? With MEMBERS_NONE: any living member? */

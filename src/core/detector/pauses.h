@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Attended time. An input that comes long after a deadline shows that this process did not run. That time is left out, so the node
- * blames nobody for its own absence. Differs: memberlist's deadlines run on while the process does not.
+ * The protocol's timers use attended time, a clock that stops while the process is paused. An input that comes long after a deadline shows
+ * that this process did not run. That time is left out, so the node blames nobody for its own absence. Differs: memberlist's deadlines run
+ * on while the process does not.
  */
 #ifndef HEARSAY_DETECTOR_PAUSES_H
 #define HEARSAY_DETECTOR_PAUSES_H

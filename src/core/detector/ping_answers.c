@@ -80,9 +80,9 @@ static void encode_ack(struct arrival *a, const struct message_ping *ping, bool 
     message_encode(w, &ack);
 }
 
-/* A member that pings us from its own address lives. If we list it as dead or left, we tell it so, and it can refute that. We also tell
- * a member that we list as leaving, because a merge can bring an old leave message with a later time than the join that followed it.
- * Differs: memberlist never tells members that left, so one that returns with its old incarnation stays outside. */
+/* A member that pings us from its own address lives. If we list it as dead, left or leaving, we tell it so, and it can refute that.
+ * "Leaving" can be wrong too: a state sync may bring an old leave message whose Lamport time beats the member's later join. Differs:
+ * memberlist never tells members that left, so one that returns with its old incarnation stays outside. */
 static void tell_the_gone(struct arrival *a)
 {
     const struct members *m = a->detector->members;

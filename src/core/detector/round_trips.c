@@ -16,7 +16,7 @@ static uint64_t with_margin(uint32_t round_trip_us)
     return (uint64_t)round_trip_us * 3 / 2;
 }
 
-/* A member is far if its ack could miss the shortest wait of the detector, which is the wait for a second opinion. */
+/* A member is far if its ack could miss the shortest wait of the detector, which follows a final probe. */
 static bool is_far(const struct turn *turn, uint32_t round_trip_us)
 {
     return with_margin(round_trip_us) > turn_ms(detection_second_opinion_ms(turn->options));

@@ -19,7 +19,7 @@ struct round_trips {
     uint32_t extra_pings;    /* in this round */
     uint32_t horizon_us;     /* 0 = nobody is far */
     uint32_t remeasured;     /* 1 + the slot of the farthest member, if the last round has pinged it */
-    uint64_t explains_until; /* the horizon has just grown; until this time, distance explains suspicions */
+    uint64_t explains_until; /* the horizon has just grown, so until then we put suspicions down to distance */
 };
 
 /* Marks the ping that has just left with this sequence, so that its ack measures the round trip. */

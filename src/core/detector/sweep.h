@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * The sweep finds the members that failed together. Random probes find the last of many late. So a node that holds three fresh suspicions
- * pings its successors on each ring, and accuses the silent ones that stand before the second that answers. Each failed member thus gets
- * six independent accusers within seconds, which is enough for the shortest suspicion. The verdict still needs the final probe.
- * Up to 32 members, two suspicions start a sweep, or one if two controls are silent or controls are off. Where the rings carry no news,
- * as in such a cluster, a sweep goes on to the third that answers.
+ * The sweep finds members that failed together, because random probes need a long time to reach them all. A node that holds three fresh
+ * suspicions pings its successors on each of the three rings (membership/rings.h). It walks on until two have answered, and accuses the
+ * silent members on the way. Each failed member thus gets six accusers within seconds, which cuts its suspicion timeout to the minimum. The
+ * verdict still needs the final probe.
  *
  * Differs: in memberlist each suspicion and each confirmation waits for a random probe.
+ *
+ * A cluster of up to 32 members sweeps sooner and walks further: see suspicions_needed and answers_needed in sweep.c.
  */
 #ifndef HEARSAY_DETECTOR_SWEEP_H
 #define HEARSAY_DETECTOR_SWEEP_H

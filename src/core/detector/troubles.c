@@ -11,7 +11,7 @@
 
 #define UNSTABLE_FAILURES 3
 #define UNSTABLE_CALM_US 300000000u
-#define UNSTABLE_TRACKED_MAX 1024 /* more failures at a time are a partition */
+#define UNSTABLE_TRACKED_MAX 1024 /* so many failures at once suggest a partition, so we track no more */
 #define EVIDENCE_US 60000000u
 #define COMPLAINT_US 15000000u /* longer than the pause between two bursts of a survey */
 #define COMPLAINT_MEMBER_US 200000u
@@ -77,7 +77,7 @@ void troubles_on_ping(struct detector *d, struct turn *turn, uint32_t slot, cons
         d->troubles.is_reached = false;
         d->troubles.unreached = (struct episode){0};
     }
-    if (!d->troubles.is_reached) { /* we may have opened the tunnel ourselves */
+    if (!d->troubles.is_reached) { /* a tunnelled ping does not prove our address, since we may have opened the tunnel */
         troubles_on_tcp_only(&d->troubles, turn);
     }
 
@@ -88,6 +88,7 @@ void troubles_on_ping(struct detector *d, struct turn *turn, uint32_t slot, cons
         return;
     }
 
+    /* A failed member that pings us from another host probably advertises a wrong address. */
     struct path *path = members_at(m, slot)->status == MEMBERS_STATUS_FAILED ? paths_add(&d->paths, turn, slot) : NULL;
     if (path != NULL) {
         episode_add(&path->strays, turn);

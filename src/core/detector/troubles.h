@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * What is wrong with the network, as far as this node has measured it. The list of problems puts these facts into words.
- * A trouble that this node has with nearly all members is reported once, about this node.
+ * A trouble is a fault of the network that this node has measured, such as blocked UDP. The list of problems puts troubles into words. If
+ * the paths to nearly all members have the same trouble, the node reports it once, as its own.
  */
 #ifndef HEARSAY_DETECTOR_TROUBLES_H
 #define HEARSAY_DETECTOR_TROUBLES_H
@@ -26,6 +26,7 @@ void troubles_on_failure(struct detector *d, struct turn *turn, uint32_t slot);
 /* A ping for this node arrived. slot: of its sender, or MEMBERS_NONE. */
 void troubles_on_ping(struct detector *d, struct turn *turn, uint32_t slot, const struct message_ping *ping,
                       const struct hearsay_address *from, bool is_tunnelled);
+/* A member was heard over TCP only. If this lasts and no ping reaches our address, that address is probably wrong. */
 void troubles_on_tcp_only(struct troubles *t, const struct turn *turn);
 /* Are so many paths bad, and so many probes missed, that the fault must lie with this node? */
 bool troubles_are_own(const struct troubles *t, uint32_t bad_paths);

@@ -15,6 +15,8 @@
 #define TUNNEL_UNABLE_US 30000000u /* a member without tunnels is asked again after this */
 #define TUNNEL_YOUNG_US 200000u    /* a tunnel that ends sooner was refused, and is not opened again in this round */
 
+/* ASKING: a TCP ping finds out whether the member accepts tunnels. RESTING: there is no connection, and the entry delays the next
+ * attempt. */
 enum tunnel_stage { TUNNEL_ASKING, TUNNEL_CONNECTING, TUNNEL_OPEN, TUNNEL_RESTING };
 
 struct tunnel {
@@ -22,8 +24,8 @@ struct tunnel {
     struct hearsay_address address;
     enum tunnel_stage stage;
     uint32_t slot, stream;    /* stream 0 = none */
-    uint64_t began_at, until; /* until: of each stage but TUNNEL_OPEN */
-    struct buffer message;
+    uint64_t began_at, until; /* until: when the stage ends; TUNNEL_OPEN has no end */
+    struct buffer message;    /* the datagrams that wait for the connection */
     bool is_inbound;
 };
 
@@ -65,7 +67,7 @@ static struct tunnel *tunnel_use(struct tunnels *all, const struct hearsay_addre
     return NULL;
 }
 
-/* Tunnels leave three eighths of the streams to joins, exchanges and repairs. */
+/* Adds a tunnel. If tunnels have five eighths of streams_max, it closes the least recently used. Joins, syncs and repairs need the rest. */
 static struct tunnel *tunnel_add(struct detector *d, struct turn *turn, uint32_t slot)
 {
     struct tunnels *all = &d->tunnels;
@@ -190,6 +192,7 @@ static void copy_packet(void *context, struct turn *turn, const struct hearsay_a
 
 void tunnels_keep_warm(struct detector *d, struct turn *turn, uint32_t slot)
 {
+    /* Any datagram opens the tunnel, through copy_packet. */
     if (!abilities_is_go(members_at(d->members, slot))) {
         (void)ping_table_send(d, turn, PING_PATH, slot, 0);
     }

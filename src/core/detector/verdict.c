@@ -8,9 +8,9 @@
 
 bool verdict_is_death(enum suspicion_kind kind, enum connectivity connectivity, uint32_t silent_probes)
 {
-    /* When a partition ends, thousands of final probes are under way and some are lost, so a verdict needs more of them. A move explains
-     * the silence even in isolation: if all other members have moved, only these verdicts end the isolation. A member that leaves still
-     * answers pings, so its verdict needs no missed probe. */
+    /* When a partition ends, thousands of final probes are under way and some are lost, so a verdict needs more of them. A member that
+     * claims a new address may be declared dead at its old one even by an isolated node. If all others have moved, nothing else would end
+     * the isolation. A member that leaves still answers pings, so its verdict needs no missed probe. */
     static const uint8_t probes_needed[][CONNECTIVITY_IN_DOUBT + 1] = {
         /* connected, healing, in doubt */
         [SUSPICION_ACCUSED] = {1, 6, VERDICT_NEVER},

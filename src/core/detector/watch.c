@@ -17,7 +17,7 @@
 #define QUICK_ATTEMPTS 3
 #define AGAIN_US 30000000u /* after an attempt that failed */
 #define REACHED_AT_ONCE 8  /* a review dials so many members, to learn whether their ports can be reached */
-#define CALM_US 1500000u   /* the wait after a mass join, during which our neighbours change all the time */
+#define CALM_US 1500000u   /* reviews wait so long after a mass join, since that keeps changing our neighbours */
 
 static bool is_held(void *context, uint32_t slot)
 {
@@ -47,6 +47,7 @@ void watch_deinit(struct watch *w, struct turn *turn)
 
 /* ---- whom we watch --------------------------------------------------------------------------------------------------------------- */
 
+/* Schedules a review after a random delay between `in` and twice that, unless one is due by then. */
 static void review_soon(struct watch *w, struct turn *turn, uint64_t in)
 {
     if (w->is_on && (!w->timer.is_armed || w->timer.at > turn->now + in + in)) {
@@ -207,7 +208,7 @@ void watch_on_change(struct watch *w, struct turn *turn, uint32_t slot, enum mem
     if (!w->is_on || slot == m->self) {
         return;
     }
-    if (members_at(m, slot)->identity == NULL) { /* presence has forgotten it already */
+    if (members_at(m, slot)->identity == NULL) { /* the member has been removed already */
         forget(w, turn, slot);
         return;
     }
@@ -286,7 +287,8 @@ void watch_on_timer(struct watch *w, struct turn *turn, uint32_t number)
     }
 }
 
-/* Only a member may ask us to hold a connection or to act as a witness, and only from its own host. */
+/* Only a member may ask us to hold a connection or to act as a witness, and `from` must be on its host. For a connection, `from` is the
+ * address that the ping names. */
 static bool may_ask(const struct watch *w, uint32_t slot, const struct hearsay_address *from)
 {
     const struct members *m = w->detector->members;

@@ -28,7 +28,7 @@ struct watch {
     struct connection_checks checks;
     struct timer timer;  /* number 0: review which members to watch */
     uint64_t reach;      /* we watch the members up to this distance before us on the ring */
-    uint64_t busy_until; /* each review moves this ahead; reviews follow changes at once until it is far ahead */
+    uint64_t busy_until; /* a token bucket for reviews; while it has tokens, a review follows a join at once */
     struct held held[WATCH_HELD_MAX];
     bool is_on;
 };

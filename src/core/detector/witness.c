@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Starts measurements when another member is suspected, cleared or declared dead. A sample of witnesses does this, so that a large
- * cluster does not flood one member with pings.
+ * Measures the round trip to a new suspect, surveys the path to a cleared one, and counts each member's failures. Only a sample of the
+ * nodes measures, so that a large cluster does not flood one member with pings.
  */
 #include "core/detector/witness.h"
 

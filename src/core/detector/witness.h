@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Decides whether this node looks into a change of another member: a suspicion, a refutation or a failure. In a large cluster only a
- * random sample of the members does.
+ * Decides whether this node measures the path to a member that was suspected or cleared. In a large cluster only a random sample of the
+ * members does. These are not the witnesses of connection_check.h.
  */
 #ifndef HEARSAY_DETECTOR_WITNESS_H
 #define HEARSAY_DETECTOR_WITNESS_H
