@@ -23,6 +23,7 @@ size_t diagnosis_put_vitals(const struct vital *vital, uint8_t *out, size_t size
 {
     struct writer w = writer_of(out, size);
     const uint64_t figures[] = {VITALS_VERSION, vital->score, vital->waiting, vital->pauses, vital->paused_ms, vital->probes_failed};
+
     msgpack_put_array(&w, sizeof figures / sizeof figures[0]);
     for (size_t i = 0; i < sizeof figures / sizeof figures[0]; i++) {
         msgpack_put_uint(&w, figures[i]);
@@ -30,6 +31,7 @@ size_t diagnosis_put_vitals(const struct vital *vital, uint8_t *out, size_t size
     return w.is_full ? 0 : w.size;
 }
 
+/* Writes the requested page of a document. Returns its size, or 0 if this node should not answer. */
 static size_t answer_with_page(const struct diagnosis *d, struct hearsay_bytes question, uint8_t *out, size_t size)
 {
     struct reader r = reader_of(question);
@@ -43,7 +45,7 @@ static size_t answer_with_page(const struct diagnosis *d, struct hearsay_bytes q
     struct hearsay_bytes content = d->document(d->context, name, stamp, page);
     size_t page_bytes = size - DOCUMENT_HEAD_BYTES, pages = content.data == NULL ? 0 : content.size / page_bytes + 1;
     if (page > 0 && page >= pages) {
-        return 0; /* the question is for members with longer documents */
+        return 0; /* all members get the same query, and our document has no such page */
     }
 
     size_t from = (size_t)page * page_bytes, left = content.size - from;
@@ -117,6 +119,7 @@ static const char *fact_number(char out[24], uint64_t number)
     return out;
 }
 
+/* Lists what this node has observed about members (turn/sightings.h), in at most `rows` rows. */
 static bool put_sightings(const struct sightings *s, uint64_t now, size_t rows, struct buffer *out)
 {
     static const char *const words[] = {SIGHTINGS(SIGHTING_WORD)};
@@ -138,7 +141,8 @@ static bool put_sightings(const struct sightings *s, uint64_t now, size_t rows, 
     return is_good;
 }
 
-/* Lists this node and the members that it takes for failed. An exchange of lists soon leaves those out, so nothing else would show them. */
+/* Lists this node and its failed members, in at most `rows` rows. State syncs soon leave failed members out, so an inspector cannot learn
+ * of them there. */
 static bool put_whereabouts(const struct hearsay_node *node, uint64_t now, size_t rows, struct buffer *out)
 {
     struct hearsay_member m;
@@ -162,6 +166,8 @@ bool diagnosis_write_facts(const struct hearsay_node *node, uint64_t now, size_t
     struct hearsay_store_stats store;
     hearsay_get_store_stats(node, &store);
     const char *writes = FACT_NUMBER(store.unsettled);
+
+    /* An answer to a query of all members must be small, so it lists only this node. Only the last pattern reads `writes`. */
     return put_json(out, "{\"members\":[", &writes) && put_whereabouts(node, now, rows > FACTS_FOR_MEMBERS ? rows : 1, out) &&
            put_json(out, "],\"seen\":[", &writes) && put_sightings(views_sightings(node), now, rows, out) &&
            put_json(out, "],\"writes\":?}", &writes);
