@@ -28,7 +28,7 @@ static void print_v6(struct printer *p, const uint8_t *bytes)
         }
     }
 
-    if (gap == 0 && gap_size == 6) { /* as inet_ntop does */
+    if (gap == 0 && gap_size == 6) { /* an IPv4-compatible address, which inet_ntop prints as ::1.2.3.4 */
         print_text(p, "::");
         print_v4(p, bytes + 12);
         return;
@@ -81,6 +81,7 @@ static const char *scan_v4(const char *text, uint8_t *bytes)
         if (i > 0 && *text++ != '.') {
             return NULL;
         }
+
         text = scan_number(text, 10, *text == '0' ? 1 : 3, &value); /* other programs read 053 as octal */
         if (text == NULL || value > UINT8_MAX) {
             return NULL;
