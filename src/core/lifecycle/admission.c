@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: MIT
  *
- * The table of admission, which keeps the whole decision in one place. An open node believes a member. It gives an unknown sender an ack,
- * because that one may have just joined. A sender that mistakes us for one of its own members gets none, so that it notices that its member
- * is gone. A closed node believes nobody, but answers every ping without an accusation, even a foreign one. A refused node answers only a
- * ping that names no sender, such as an inspector's.
+ * The table of admission, which keeps the whole decision in one place. A node has one of three stances.
+ *
+ * An open node believes members. It acks the ping of an unknown sender, which may have just joined. It ignores a sender that mistakes us
+ * for a member of its own cluster, so that the sender notices that this member is gone.
+ *
+ * A closed node believes nobody, but answers every ping that carries no accusation. A refused node answers only pings that name no sender,
+ * such as an inspector's.
  */
 #include "core/lifecycle/admission.h"
 
 enum admission_stance {
     STANCE_OPEN,
-    STANCE_CLOSED, /* the node is on trial or evicted, and believes nothing */
+    STANCE_CLOSED, /* the node is on trial (belonging.h) or evicted, and believes nothing */
     STANCE_REFUSED /* it is closed, and knows that the cluster around it is not its own */
 };
 

@@ -31,9 +31,9 @@ static inline void lifecycle_feed(const struct turn *turn, enum phase_input inpu
 #define LIFECYCLE_START_US 1000U      /* a one-off join within this time is a part of the start */
 #define LIFECYCLE_SERVING_US 2000000U /* a program that has run alone for so long is no longer starting */
 
-/* A join that nobody repeats may fail, so it must not take a node out of service that has been serving alone. After an operator's join,
- * every running node stays in service. After a program's join, the node stays in service only if it has data. A program without data may
- * be waiting for the join to make it ready. */
+/* Decides whether a join without retries puts a lone node into the phase JOINING, where it is not ready. The join may fail, so a node that
+ * already serves should stay ready. For an operator's join, that is every node that has finished starting. For a program's join, the node
+ * must also have data, because a program without data may be waiting for the join to make it ready. */
 static inline void lifecycle_on_one_off_join(const struct turn *turn, bool is_by_operator)
 {
     const struct lifecycle *l = turn->lifecycle;

@@ -13,9 +13,9 @@ enum phase {
     PHASE_JOINING,
     PHASE_DISPLACED, /* the node knows the cluster, but the cluster lists its name at another address and ignores it */
     PHASE_MEMBER,
-    PHASE_REFUSED,
+    PHASE_REFUSED, /* its data is from another cluster (belonging.h) */
     PHASE_LEAVING,
-    PHASE_EVICTING,
+    PHASE_EVICTING, /* it was evicted, and still sends its leave message */
     PHASE_EVICTED,
     PHASE_COUNT
 };
@@ -30,7 +30,7 @@ enum phase_input {
     ON_NAME_FREE,  /* a peer lists its name at no other address, or the node wins the vote on the name */
     ON_LEAVE,
     ON_EVICTION,
-    ON_GOODBYE_DONE,
+    ON_GOODBYE_DONE, /* it has finished sending its leave message */
     PHASE_INPUTS
 };
 
