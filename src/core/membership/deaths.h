@@ -11,11 +11,9 @@
 
 /* Tells the member at this address that we list it as dead, so that it can refute. */
 void deaths_tell(const struct membership *b, struct turn *turn, uint32_t slot, const struct hearsay_address *to);
-/*
- * Returns true if the claim is not newer than the tombstone. The node then tells the member and the claim's source of the death. It leaves
- * first-hand claims to claims.c, and also claims about a listed member, unless repair brought them. `slot` is MEMBERS_NONE if the name is
- * unknown.
- */
+/* Returns true if the claim is not newer than the tombstone. The node then tells the member and the claim's source of the death. It returns
+ * false for two kinds that claims.c judges: a member's own claims, and gossip about a member that is still listed. `slot` is MEMBERS_NONE
+ * if the name is unknown. */
 bool deaths_refuse_claim(struct membership *b, struct turn *turn, uint32_t slot, const struct message_alive *claim,
                          const struct claim_source *source);
 /* If the claim accuses this node, sends our refutation directly to the accuser. We may list the accuser as dead too, and then gossip

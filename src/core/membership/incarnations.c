@@ -21,7 +21,8 @@ uint32_t incarnations_raise(struct members *m, const struct turn *turn, uint32_t
     return m->next_incarnation;
 }
 
-/* Does the claim come from a member's own list? That holds for push-pull, for repair, and for a member's accusation of this node. */
+/* Does a member vouch for the incarnation, because it has it in its own list? That holds for push-pull, for repair, and for a member's
+ * accusation of this node. It does not hold for plain gossip. */
 static bool has_witness(const struct members *m, uint32_t slot, const struct claim_source *source)
 {
     if (source->reason == HEARSAY_BECAUSE_PUSH_PULL || source->peer != NULL || source->is_repair) {

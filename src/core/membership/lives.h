@@ -4,8 +4,8 @@
  * number in the member's alive claims. A process that hears of another life under its name raises its incarnation, so its own life
  * spreads like any claim.
  *
- * Serf and earlier releases pass claims on without the life. A node then keeps the life that it knew, but marks it as unconfirmed. It
- * does not pass that life on, and asks the member at their next ping.
+ * Serf and earlier releases pass claims on without the life. A node then keeps the life that it knew, but clears its lowest bit to mark it
+ * as unconfirmed. It does not pass that life on, and asks the member at their next ping.
  */
 #ifndef HEARSAY_MEMBERSHIP_LIVES_H
 #define HEARSAY_MEMBERSHIP_LIVES_H
@@ -13,7 +13,7 @@
 #include "core/membership/members.h"
 
 #define LIVES_SURE 1u     /* in an identity: the life is confirmed for the member's present incarnation */
-#define LIVES_QUESTION 1u /* in a claim about the receiver, with the incarnation 0: asks for its own claim */
+#define LIVES_QUESTION 1u /* as the life in a claim about the receiver with incarnation 0: "send me your alive claim" */
 
 /* The life that may be told to others, or 0. */
 static inline uint32_t lives_sure(const struct identity *identity)

@@ -35,7 +35,8 @@ enum recipient_speaker recipient_speaker(const struct membership *b, struct hear
 /* Has this process met no other member yet? */
 bool recipient_is_alone(const struct membership *b);
 
-/* Messages for one member, sent behind a mark in as few datagrams as hold them. Set the first three fields and `head`. */
+/* Packs messages for one member into as few datagrams as possible. Each datagram begins with a mark. The caller sets the fields up to
+ * `head`, and zeroes the rest. */
 struct recipient_batch {
     const struct membership *membership;
     struct turn *turn;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Strikes against members that sent invalid items or wrong bytes. A member with two strikes is distrusted, and the node asks it last. A
- * valid item removes one strike; ten minutes without a strike remove all. Members are known by a hash of the name, which a restart does not
- * change.
+ * Counts strikes against members that deliver slowly, or send invalid items or wrong bytes. A member with two strikes is distrusted, and
+ * the node asks it last. A valid item removes one strike; ten minutes without a strike remove all. Members are known by a hash of the name,
+ * which a restart does not change.
  */
 #ifndef HEARSAY_MEMBERSHIP_REPUTATION_H
 #define HEARSAY_MEMBERSHIP_REPUTATION_H
@@ -12,6 +12,7 @@
 #define REPUTATION_MEMBERS 64
 #define REPUTATION_WAIT_US 3000000u /* the other members get this long to deliver */
 
+/* The strikes for each offence. */
 enum { REPUTATION_INVALID = 1, REPUTATION_SLOW = 1, REPUTATION_WRONG_BYTES = 4 };
 
 struct reputation {
@@ -21,7 +22,7 @@ struct reputation {
     } rows[REPUTATION_MEMBERS];
 };
 
-/* 0 if the slot is free. */
+/* Returns the hash that the other calls take as `member`, or 0 if the slot is free. */
 uint64_t reputation_key(const struct members *m, uint32_t slot);
 void reputation_strike(struct reputation *r, const struct turn *turn, uint64_t member, uint32_t strikes);
 void reputation_credit(struct reputation *r, uint64_t member);

@@ -44,11 +44,9 @@ void ring_queue_drop(struct ring_queue *q, struct turn *turn, struct ring_messag
 /* Returns true and cancels the timer if it is due. Each turn ends with this, because the host's timer would cost a millisecond a hop. */
 bool ring_queue_take_due(struct ring_queue *q, struct turn *turn);
 
-/*
- * Fills a datagram from `fresh` on, and stops at a message that was sent after not_after. A message that has not left yet never stops it,
- * so not_after 0 takes only those, and any other value takes them too. An oversized message gets a datagram of its own. With
- * resends_recent, messages that have just left fill the remaining space, in case they were lost or overtaken.
- */
+/* Fills a datagram from `fresh` on, with messages that are unsent or were sent no later than not_after. It stops at the first other one. An
+ * oversized message gets a datagram of its own. With resends_recent, messages that have just left fill the remaining space, in case they
+ * were lost or overtaken. */
 struct ring_load ring_queue_load(struct ring_message *fresh, const struct membership *b, const struct turn *turn, uint64_t not_after,
                                  bool resends_recent);
 /* Sends nothing if all fresh messages came from that member. */

@@ -12,7 +12,7 @@
 #define SITE_SEED 23 /* part of the wire format: all nodes must order the sites alike */
 #define CENSUS_APART_US 1000000u
 
-/* The addresses and hosts of members in other sites. Nodes with one pool share equal sets. */
+/* The addresses and hosts of members in other sites. Nodes that share a pool, as in the simulator, keep one copy of equal sets. */
 struct far_set {
     struct hearsay_pool *pool;
     struct far_set *next;
@@ -125,7 +125,7 @@ static uint32_t *far_cell(struct far_set *set, uint32_t key)
     return &set->keys[at];
 }
 
-/* NULL if memory is out. */
+/* Returns a reference to the pool's set with this sum, and builds the set if there is none. Returns NULL if memory is out. */
 static struct far_set *hold_far_set(const struct site_map *map, const struct members *m, uint64_t sum)
 {
     for (struct far_set *set = m->pool->far_sets; set != NULL; set = set->next) {
@@ -140,6 +140,7 @@ static struct far_set *hold_far_set(const struct site_map *map, const struct mem
     if (set == NULL) {
         return NULL;
     }
+
     *set = (struct far_set){.pool = m->pool, .next = m->pool->far_sets, .sum = sum, .references = 1, .capacity = capacity};
     m->pool->far_sets = set;
 

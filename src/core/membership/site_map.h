@@ -10,7 +10,8 @@
 
 #define SITE_MAP_COUNTED 64 /* sites whose sizes are known; further ones count as small */
 
-/* How many random choices of a site's members fall on each other site, when every member chooses once. */
+/* Limits the traffic between sites. A random choice of a member in another site of n members stands with the probability budget / n. So
+ * each other site weighs at most as much as `budget` members of our own. */
 enum site_budget { SITE_BUDGET_GOSSIP = 1, SITE_BUDGET_PROBES = 5 };
 
 struct site_census;
@@ -28,6 +29,7 @@ bool site_map_is_tag(const struct site_map *map, struct hearsay_bytes key);
 uint32_t site_map_hash(struct hearsay_bytes site);
 /* A hash of the member's site. It is 0 if the member has none. */
 uint32_t site_map_site(const struct site_map *map, const struct identity *identity);
+/* Is the member in this node's site? */
 bool site_map_is_near(const struct site_map *map, const struct members *m, uint32_t slot);
 
 /* Is this a living member of another site? The slot may be MEMBERS_NONE. */
