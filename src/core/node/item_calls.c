@@ -66,6 +66,7 @@ hearsay_err hearsay_item_set_extended(struct hearsay_node *node, uint64_t now, c
     struct inventory_item *item = swarm_find(node->swarm, id);
     (void)node_begin(node, now);
 
+    /* The special id HEARSAY_ITEM_NOTICES names no item. With it, the host says that it takes notices. */
     if (item != NULL) {
         item->is_extended = true;
     } else if (node->swarm != NULL && bytes_equal(bytes_of_string(id), bytes_of_string(HEARSAY_ITEM_NOTICES))) {
