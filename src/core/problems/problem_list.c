@@ -118,7 +118,7 @@ static void renew_problem(struct hearsay_problems *list, struct hearsay_problem 
     if (entry == NULL) {
         entry = add_problem(list, &problem, after_us);
     }
-    if (entry == NULL || entry->problem.kind != problem.kind) { /* the host may describe a problem better than our rule */
+    if (entry == NULL || entry->problem.kind != problem.kind) { /* if the host and a rule report the same id, the first stays */
         return;
     }
 
