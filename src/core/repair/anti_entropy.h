@@ -9,8 +9,9 @@
  *     own facts, and a WANT      ->
  *                                <-  the wanted facts
  *
- * A side that cannot read the difference from a narrow sketch answers with a wide one. If that fails too, the two exchange their lists.
- * Facts travel as ordinary claims, so claims.c judges them, and as positions, which catch_up.h follows up.
+ * A side that cannot read the difference from a narrow sketch answers with a wide one. If that fails too, the two exchange their lists. A
+ * fact about a member travels as an ordinary alive claim. A fact about a sender travels as a position, which gives its highest number;
+ * catch_up.h then fetches the missing events. base/sketch.h explains sketches.
  *
  * Members that failed or left in the last minutes are facts of a second set. Older versions lack it, so it has its own sum and sketch.
  * Two nodes compare it once their first sets are equal. If the sketch overflows, each sends a random part of its set.
