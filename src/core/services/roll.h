@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Finds things by name. A dense array serves walks, and a hash table points into it. The owner reserves the room.
+ * A roll holds the catalog's nodes, instances or services. It keeps them in a dense array for iteration, with a hash table for lookups by
+ * name. It never allocates, so its owner must reserve the room.
  */
 #ifndef HEARSAY_SERVICES_ROLL_H
 #define HEARSAY_SERVICES_ROLL_H
@@ -15,12 +16,13 @@ struct roll {
 
 #define ROLL_FOLD_MAX 63 /* the longest name of a service */
 
-/* Names that differ only by case are one service, as in DNS. */
+/* Returns the name in lower case, because names of services ignore case, as in DNS. `folded` needs ROLL_FOLD_MAX bytes. */
 static inline struct hearsay_bytes roll_fold(struct hearsay_bytes name, uint8_t *folded)
 {
     if (name.size > ROLL_FOLD_MAX || bytes_are_missing(name)) {
         return name;
     }
+
     for (size_t i = 0; i < name.size; i++) {
         folded[i] = ascii_lower(name.data[i]);
     }
@@ -39,11 +41,12 @@ static inline void *roll_find(const struct roll *roll, struct hearsay_bytes name
     if (bytes_are_missing(name)) {
         return NULL;
     }
+
     uint32_t number = table_find(&roll->names, name);
     return number == TABLE_NONE ? NULL : roll->at[number];
 }
 
-/* The last thing moves into the gap. */
+/* The name must be present. The last element moves into the gap. */
 static inline void roll_remove(struct roll *roll, struct hearsay_bytes name)
 {
     uint32_t number = table_find(&roll->names, name), last = roll->count - 1;
