@@ -10,7 +10,7 @@
 #define MISSED_US 60000000U
 #define LOSSY_PROBES 10       /* a loss counts for so many probe intervals */
 #define USUAL_PACKET_RATE 200 /* a lower eager_packets_per_second sets WHEN_LOW_RATE, so that this rate paces events */
-#define LARGE_CLUSTER 200     /* a smaller crowd meets sooner if all joins are gossiped */
+#define LARGE_CLUSTER 200     /* a smaller cluster converges sooner if it gossips all joins */
 #define CROWD_WINDOW_US 1000000U
 #define CROWD_CALM_US 400000U   /* a crowd is over when nobody has joined for so long */
 #define CROWD_MOST_US 10000000U /* joins prolong a crowd only for so long; once it has ended, further joins may start a new one */
@@ -108,7 +108,8 @@ void conditions_on_abilities(struct turn *turn, uint32_t abilities)
     uint64_t until = turn->now + OLDER_PEER_US;
     bool knows_sites = (abilities & HEARSAY_KNOWS_SITES) != 0;
 
-    /* Only Serf's personality has events to offer. With memberlist's, repair tells a hearsay node from another program. */
+    /* Tell hearsay nodes from other programs. In Serf's personality they take offers of events. memberlist's personality has no events, so
+     * there we go by the ability to repair. */
     uint32_t sign_of_hearsay = turn->options->personality == HEARSAY_SERF ? HEARSAY_TAKES_OFFERS : HEARSAY_CAN_REPAIR;
     if ((abilities & sign_of_hearsay) == 0) {
         c->lacks_until[LACKS_OFFERS] = until;

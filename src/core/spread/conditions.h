@@ -29,17 +29,18 @@ enum condition {
     WHEN_WITHOUT_RINGS = 1 << 10,  /* a member that has spoken lately lacks our rings, or orders them otherwise */
 
     WHEN_CROWD = 1 << 11,      /* many are joining a cluster that is not small */
-    WHEN_MASS_START = 1 << 12, /* a crowd joins a large cluster of hearsay nodes, where lists tell more than gossip for less CPU */
+    WHEN_MASS_START = 1 << 12, /* a crowd joins a large cluster of hearsay nodes, where state syncs cost less than gossip */
     WHEN_LULL = 1 << 13,       /* this node is one of the crowd, and waits for its seed's list: see streams/mass_join.h */
 
     WHEN_TINY = 1 << 14,          /* at most CONDITIONS_TINY_CLUSTER members */
     WHEN_WITHOUT_FEEDS = 1 << 15, /* a member that holds the store and has spoken lately does not pass bursts on */
-    WHEN_RANDOM_HOLDER = 1 << 16, /* such a member is in a small cluster, where it sends all writes to random members */
+    WHEN_RANDOM_HOLDER = 1 << 16, /* WHEN_WITHOUT_FEEDS in a small cluster, where that member gossips all writes at random */
 
     WHEN_LAST = WHEN_RANDOM_HOLDER
 };
 
-/* What an older peer can lack. */
+/* What an older peer can lack: offers of events by id, numbered events, the rings, generations, or the relaying of bursts of writes.
+ * wire/ability_bits.h has the matching bits. */
 enum peer_lack { LACKS_OFFERS, LACKS_NUMBERS, LACKS_RINGS, LACKS_LIVES, LACKS_FEEDS, PEER_LACKS };
 
 struct conditions {
@@ -51,7 +52,7 @@ struct conditions {
     bool has_sites;
 };
 
-/* A set of enum condition. */
+/* Returns the bits of all conditions that hold now. */
 unsigned conditions_present(const struct turn *turn);
 
 /* Does any of these conditions hold? */
@@ -70,6 +71,7 @@ void conditions_on_loss(struct turn *turn);
 void conditions_on_missed(struct turn *turn);
 /* A member has joined. */
 void conditions_on_join(struct turn *turn);
+/* Sets the end of this node's quiet period (streams/mass_join.h). */
 void conditions_keep_lull(struct turn *turn, uint64_t until);
 
 static inline bool conditions_peer_lacks(const struct turn *turn, enum peer_lack lack)
