@@ -116,6 +116,7 @@ bool cluster_check_is_lone_stranger(const struct streams *s, const struct push_p
 void cluster_check_trust(struct streams *s, struct turn *turn, struct conversation *c)
 {
     uint64_t took_us = turn->host_now - c->began_at;
+    /* Take the shorter of two measured round trips, so that one delayed answer cannot extend its own validity. */
     c->trusted_until = c->began_at + 2 * (took_us < c->patience_us ? took_us : c->patience_us) + TRUST_SLACK_US;
     c->patience_us = took_us;
     conversation_again(s, turn, c, 0, true);

@@ -12,10 +12,8 @@
 #include "core/membership/push_pull.h"
 #include "core/streams/streams.h"
 
-/*
- * Is this the list of our cluster? It must hold `name` (this node, or the member that we asked), and share one more member with our list,
- * unless one side has just started.
- */
+/* Is this the list of our cluster? It must hold `name` (this node, or the member that we asked), and share one more member with our list,
+ * unless one side has met nobody yet. A member whose generation we know is proof enough, even `name` itself. */
 bool cluster_check_is_family(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes name);
 /* May we answer and merge this request? If not, the function sends the refusal. */
 bool cluster_check_is_welcome(struct streams *s, struct turn *turn, const struct conversation *c, struct hearsay_bytes request);

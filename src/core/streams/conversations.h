@@ -38,7 +38,7 @@ enum stage { STAGE_WAITING, STAGE_CONNECTING, STAGE_TALKING };
 
 struct conversation {
     struct conversation *next, *previous;
-    struct timer timer;            /* number: id */
+    struct timer timer;            /* the deadline; timer.number is the id of the stream */
     const struct purpose *purpose; /* NULL = the other side began, and we answer */
     enum stage stage;
     struct hearsay_address address;
@@ -64,7 +64,7 @@ struct conversation {
     const struct link_listener *listener; /* of the frames; NULL until the first one arrived on an inbound link */
     uint64_t queued, unsent;              /* bytes of frames in the outbox, and at the host */
     bool was_full;                        /* the link was full, and resumes when it has room */
-    bool has_frames, has_spoken;
+    bool has_frames, has_spoken;          /* it is a link; we need not send the label any more */
     bool is_inbound;
     bool is_ping;   /* it has its own deadline, and silence is no fault */
     bool is_held;   /* see conversation_hold */

@@ -8,7 +8,7 @@
 #include "core/streams/streams.h"
 
 #define RETURN_AFTER_US 1000000U
-#define GOODBYES_MAX 3 /* a real rival behind an address that leads back to us would refute every one */
+#define GOODBYES_MAX 3 /* if the rival is real after all, it refutes each leave message, so we must give up */
 
 static void leave_old_entry(struct streams *s, struct turn *turn)
 {

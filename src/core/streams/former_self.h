@@ -17,11 +17,11 @@ struct streams;
 
 struct former_self {
     struct hearsay_address asked_as; /* our address when we last asked a rival; size 0 = we never did */
-    struct hearsay_address prober;   /* a member that has probed us while we were displaced; size 0 = none */
+    struct hearsay_address prober;   /* a member that has probed us in PHASE_DISPLACED; size 0 = none */
     uint32_t incarnation;            /* of the rival's claim */
     uint32_t goodbyes;               /* how many leave messages we have sent for the old entry */
-    bool is_goodbye_untold;
-    struct timer timer; /* fires when the node may return */
+    bool is_goodbye_untold;          /* see former_self_take_goodbye */
+    struct timer timer;              /* fires when the node may return */
 };
 
 /* The cluster has our name with this incarnation at another address. */

@@ -11,10 +11,9 @@
 
 #define HEAL_PAUSE_TICKS 3 /* gossip intervals between the two exchanges: time for accusations to be refuted */
 
-/*
- * The other side may have forgotten us, so the first exchange is a join. Before the second, the address may pass to another node, so that
- * one is an ordinary exchange. But a member refuses an exchange whose list lacks it, so we join again if its refutation has not arrived.
- */
+/* The first exchange is a join, because the other side may have forgotten us. The second is an ordinary state sync, which another cluster
+ * would refuse if it had taken over the address meanwhile. But the target also refuses a sync whose list lacks it. So we join again if we
+ * do not list it yet. */
 static void on_heal_connected(struct streams *s, struct turn *turn, struct conversation *c)
 {
     uint32_t slot = members_find(&s->membership->members, pool_name(c->target));

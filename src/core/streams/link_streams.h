@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Implements spread/links.h with conversations. A frame waits first in the outbox and then at the host. If the host never reports what
- * waits there, a frame counts as sent when the host takes it.
+ * Implements links (spread/links.h), the streams that stay open and carry many messages as frames. A frame waits first in the outbox and
+ * then at the host. If the host never reports what waits there, a frame counts as sent when the host takes it.
  */
 #ifndef HEARSAY_STREAMS_LINK_STREAMS_H
 #define HEARSAY_STREAMS_LINK_STREAMS_H

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps a mass join cheap. When many nodes join through one seed, its list tells each of them about all others. The seed says so in its
- * answer, and the newcomer starts a quiet period (the lull): it relays no joins, probes nobody, and exchanges lists only with the seed. It
- * asks the seed until the joins are over, fetches the list, and leaves the others time to do the same. Earlier members go on as usual.
+ * Keeps a mass join cheap. When many nodes join through one seed, its list tells each of them about all others. The seed flags the mass
+ * join in its answer, and the newcomer starts a quiet period (the lull): it relays no joins, probes nobody, and exchanges lists only with
+ * the seed. It polls the seed until the joins are over, fetches the list, and leaves the others time to do the same. Earlier members go on
+ * as usual.
  *
  * Differs: in memberlist every node gossips every join. On shared processors the delayed acks then cause suspicions, which cause more load.
  */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Tells the host whose traffic this node refuses, and why: another key, another label, or bytes that it cannot decode. It reports each
- * remote host at most once a minute, unless a wrong key or label follows undecodable bytes. It makes at most REFUSALS_MAX reports a minute,
- * whatever arrives. The counters still count every refusal.
+ * Notifies the host program when this node refuses traffic, and names the sender and the reason: another key, another label, or bytes that
+ * it cannot decode. It reports each remote host at most once a minute, unless a wrong key or label follows undecodable bytes. It makes at
+ * most REFUSALS_MAX reports a minute, whatever arrives. The counters still count every refusal.
  */
 #ifndef HEARSAY_STREAMS_REFUSALS_H
 #define HEARSAY_STREAMS_REFUSALS_H

@@ -7,9 +7,11 @@
 
 #include "core/streams/streams.h"
 
-/* The next exchange comes after once to twice this time, unless it comes earlier anyway. */
+/* Moves the next sync to a random time between after_us and twice that from now, unless it is due earlier. Does nothing without
+ * extensions. */
 void schedule_soon(struct streams *s, struct turn *turn, uint64_t after_us);
-/* Draws a new time within the longer interval of a large cluster, after this node has learned of one. */
+/* Draws a new random time for the next sync. The interval grows with the cluster, so a node calls this after it has learned of many
+ * members. */
 void schedule_anew(struct streams *s, struct turn *turn);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Decides who gets an inbound stream when they are scarce, so that non-members cannot lock members out. The last eighth is reserved for
- * members. Once the rest is taken, a new non-member gets the stream of the oldest one, if that has had a second for its request, or if its
- * host holds at least two streams more than the newcomer's host.
+ * members. Once the rest is taken, a non-member can only replace the oldest stream of a non-member. That stream must be a second old, or
+ * its host must hold at least two streams more than the newcomer's host.
  */
 #ifndef HEARSAY_STREAMS_STREAM_SLOTS_H
 #define HEARSAY_STREAMS_STREAM_SLOTS_H
