@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Parses a list of networks once, so that the check of each packet only compares bytes. The list holds addresses whose port field is the
- * length of the prefix.
+ * Parses a list of networks once, so that the check of each packet only compares bytes. Each network is stored as a struct hearsay_address,
+ * with the prefix length in the field `port`.
  */
 #include "core/turn/networks.h"
 
