@@ -12,7 +12,7 @@
 #define HEARSAY_CAN_RINGS 0x800000u           /* passes news and writes on to its successors */
 #define HEARSAY_KNOWS_SITES 0x1000000u        /* orders its rings by site; not kept */
 #define HEARSAY_COMPARES_GONE 0x2000000u      /* its probes carry a checksum of the members that died or left lately; not kept */
-#define HEARSAY_TELLS_LIFE 0x4000000u         /* its claims have a generation, and it takes reliable messages; kept as that generation */
+#define HEARSAY_TELLS_LIFE 0x4000000u         /* sends generations, takes reliable messages; a known generation implies it */
 #define HEARSAY_SHORT_COORDINATES 0x10000000u /* reads coordinates of single precision in acks */
 #define HEARSAY_FEEDS_WRITES 0x20000000u      /* passes on bursts of writes, and uses the rings in small clusters; not kept */
 

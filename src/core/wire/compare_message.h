@@ -2,6 +2,9 @@
  *
  * The messages with which two members compare their hash trees: `size 4 | backlog 1 | item…`. The first message of each side has a
  * greeting before its items. doc/reference/repair-wire.md describes them.
+ *
+ * The numbers in the layout are sizes in bytes. A "node" is a node of the tree: all positions whose first `level` bits equal `index`. A
+ * "print" is a short hash for one position.
  */
 #ifndef HEARSAY_WIRE_COMPARE_MESSAGE_H
 #define HEARSAY_WIRE_COMPARE_MESSAGE_H
@@ -16,7 +19,7 @@
 
 struct compare_greeting {
     uint32_t salt;
-    uint64_t first, last, root;
+    uint64_t first, last, root; /* the compared range of positions, and its root hash */
 };
 
 enum compare_item_type { COMPARE_CHILDREN = 1, COMPARE_PRINTS = 2, COMPARE_UNMATCHED = 3, COMPARE_FOUND = 4 };
@@ -25,7 +28,7 @@ struct compare_item {
     enum compare_item_type type;
     uint8_t level; /* of the node; not in FOUND */
     uint64_t index;
-    uint16_t bitmap; /* CHILDREN */
+    uint16_t bitmap; /* CHILDREN: which of the 16 children have rows, and so a digest */
     uint32_t digests[16];
     struct hearsay_bytes numbers; /* PRINTS: 4 bytes each. UNMATCHED: positions that the prints did not match, 8 bytes each */
     struct hearsay_bytes lacking; /* UNMATCHED: which of the prints the sender lacks, 1 byte each */

@@ -8,7 +8,7 @@
 
 #include "core/wire/message.h"
 
-#define DIRECT_OPENING "\x03\x81\xa7Message\xda" /* of a datagram: a suspicion that others ignore */
+#define DIRECT_OPENING "\x03\x81\xa7Message\xda" /* a datagram begins like a suspicion, which other programs ignore */
 #define DIRECT_RECORD_HEAD 8
 #define DIRECT_HEAD_MAX (2 * HEARSAY_NAME_MAX + 24) /* of a message without its bytes */
 
@@ -21,7 +21,7 @@ enum direct_flag {
 
 struct direct_message {
     struct hearsay_bytes from, to, bytes;
-    uint64_t offset, limit;
+    uint64_t offset, limit; /* for the acks and the flow control of a link */
     uint32_t life;
     uint8_t flags;
 };
@@ -55,7 +55,7 @@ static inline bool direct_message_read_opening(struct reader *r, size_t datagram
 static inline bool direct_message_decode(struct hearsay_bytes in, bool is_frame, struct direct_message *m)
 {
     struct reader r = reader_of(in);
-    *m = (struct direct_message){0}; /* a datagram has no life */
+    *m = (struct direct_message){0}; /* a datagram has only the names and the bytes */
 
     if (is_frame && reader_u8(&r) == MESSAGE_DIRECT) {
         m->flags = reader_u8(&r);

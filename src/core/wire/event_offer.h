@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * An offer names user events that its sender has, and the reply names those that the receiver lacks. Both are a suspicion with one field
- * that other programs skip, so they may go to any member:
+ * An offer names user events that its sender has, and the reply names those that the receiver lacks. Both are disguised as memberlist's
+ * message "suspect", with one field that other programs skip, so they may go to any member:
  *
  *     3 | {"Events": kind 1 | size of name 1 | sender's name | id…}        id: Lamport time 8 | hash of name and payload 4
  */

@@ -23,19 +23,19 @@ enum set_message_kind {
     SET_MESSAGE_ROWS = 7,   /* body: rows */
     SET_MESSAGE_MERGED = 8, /* answers ROWS */
     SET_MESSAGE_FLAW = 9,   /* some rows were not read or not merged */
-    SET_MESSAGE_WAIT = 10   /* the sender is still there */
+    SET_MESSAGE_WAIT = 10   /* a keepalive */
 };
 
 struct set_shard {
-    uint64_t name; /* a hash */
+    uint64_t name; /* a hash of the set's name */
     uint64_t first, last;
 };
 
 struct set_message {
     enum set_message_kind kind;
-    struct hearsay_bytes sender;        /* OFFER to OPEN */
-    struct set_shard shard;             /* ROOT to OPEN */
-    uint64_t common_first, common_last; /* ROOT, OPEN */
+    struct hearsay_bytes sender;        /* OFFER, ROOT, NONE, OPEN */
+    struct set_shard shard;             /* ROOT, NONE, OPEN */
+    uint64_t common_first, common_last; /* ROOT, OPEN: the range of positions that both members hold */
     uint64_t cut;                       /* ROOT, OPEN, ACCEPT: the sender's sums have all its own writes up to this moment */
     uint64_t clock, root;               /* ROOT */
     struct hearsay_bytes body;

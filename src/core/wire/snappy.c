@@ -7,7 +7,7 @@
 
 #include "core/base/cursor.h"
 
-#define GROWTH_MAX 22         /* the densest element makes 64 bytes of 3 */
+#define GROWTH_MAX 22         /* the highest ratio of compression: 3 bytes can expand to 64 */
 #define LITERAL_IN_TAG_MAX 59 /* longer literals have their length behind the tag */
 
 enum { LITERAL, COPY_1, COPY_2, COPY_4 };
