@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Scans the store for values that are dated far ahead, and counts them by writer. The operator needs to know, because such a value wins
- * against new writes of other nodes.
+ * against the writes of nodes that have not received it yet.
  */
 #include "core/store/dated_ahead.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Counts the values that are dated far ahead of our clock, for the first DATED_AHEAD_WRITERS writers that it finds. Any entry may become
- * one when the clock is set back, so the store is scanned, a slice at a time, for as long as it may have some.
+ * Counts the values that are dated far ahead of our clock, for up to DATED_AHEAD_WRITERS writers. Setting the clock back can put any stored
+ * value ahead, so counting on arrival is not enough. A background scan runs while the newest version lies far ahead.
  */
 #ifndef HEARSAY_STORE_DATED_AHEAD_H
 #define HEARSAY_STORE_DATED_AHEAD_H
