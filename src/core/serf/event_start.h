@@ -44,7 +44,7 @@ void event_start_init(struct event_start *start, int64_t now, uint64_t clock);
 /* Call it when the node learns of another member. own_events: how many events the former runs of this node have sent. */
 void event_start_on_member(struct event_start *start, int64_t at, uint64_t own_events);
 void event_start_on_journal(struct event_start *start, int64_t joined_at);
-/* See hearsay_restore_clock and hearsay_restore_downtime. */
+/* These two restore the Lamport clock of the former run, and when it stopped. See hearsay_restore_clock and hearsay_restore_downtime. */
 void event_start_on_clock(struct event_start *start, const struct turn *turn, uint64_t clock, uint32_t age_ms);
 void event_start_on_downtime(struct event_start *start, int64_t stopped_at);
 /* Moves the start back by `ms`, because the host's clock may have stood still for that long. */

@@ -10,7 +10,7 @@
 
 uint64_t gap_patience_us(enum gap_sender sender, enum gap_members members, bool can_wait)
 {
-    /* In seconds. A message may still be under way for 3, and members that have just restarted need 10 to find the sender. */
+    /* The times are in seconds. A message may be in flight for 3 s, and members that have just restarted need 10 s to find the sender. */
     static const uint16_t patience_s[][GAP_ALL_DROPPED + 1] = {
         /* none answered, some silent, all lack, all dropped */
         [GAP_SENDER_LACKS] = {600, 30, 3, 0},

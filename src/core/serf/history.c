@@ -186,7 +186,8 @@ static void raise_end(struct history *h, struct turn *turn, struct history_sende
     }
 }
 
-/* If others know numbers of our life that we do not, we run from an old copy of our state. We then start a new life, to reuse none. */
+/* If others know higher numbers of our sequence than we do, we run from an old copy of our state. We then start a new sequence, so that
+ * no number is used twice. */
 static void abandon_life_if_taken(struct history *h, const struct history_sender *s, uint64_t end)
 {
     if (s == h->own && end > s->end) {
@@ -447,9 +448,8 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
     return notify(turn, s, event, e->number + 1, e->sent_at);
 }
 
-/*
- * Returns the life that this one continues under the same name, or NULL. The node whose disk was copied has another name and still sends.
- */
+/* Returns the sender's previous sequence, or NULL. A sequence under another name does not count: it came with a copied disk, and its
+ * owner may still be sending. */
 static struct history_sender *own_former_life(const struct history *h, const struct history_sender *s)
 {
     struct history_sender *former = history_find(h, s->former_life);
@@ -573,6 +573,8 @@ void history_skip(struct history *h, struct turn *turn, struct history_sender *s
 void history_hear_position(struct history *h, struct turn *turn, const struct repair_position *position, uint32_t teller, bool starts_here)
 {
     int64_t last_at = history_host_time(turn, position->age_ms);
+
+    /* An unknown sender gets no record if its notices have expired, or if its events precede our start and we know many senders already. */
     bool is_past = position->age_ms > history_horizon_ms(h, turn, &(struct history_sender){.is_anchored = false});
     bool is_old = history_host_time(turn, 0) - last_at >= history_sender_lifetime_us(h);
     uint32_t senders_most = is_old ? HISTORY_SENDERS_FEW : HISTORY_SENDERS_MAX - HISTORY_SENDERS_MAX / 4;

@@ -99,16 +99,19 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
 bool history_add_own(struct history *h, struct turn *turn, struct hearsay_bytes self, struct writer *w);
 /* Returns our life, and draws one if we have none. */
 uint64_t history_own_life(struct history *h, struct turn *turn, struct hearsay_bytes self);
-/* Completes a stamp of ours. former_life came before the life of the stamp, or is 0. */
+/* Returns the stamp. If its number is 1, it also names former_life, the sender's previous sequence (0 = none), so that receivers deliver
+ * that one first. */
 struct serf_stamp history_stamp(const struct history *h, const struct turn *turn, struct serf_stamp stamp, uint64_t former_life);
 /* Delivers the sender's events up to the first gap, and starts a search for that gap. */
 void history_deliver(struct history *h, struct turn *turn, struct history_sender *s);
 /* Was this notice sent while the node was a member? */
 bool history_concerns_us(const struct history *h, const struct turn *turn, const struct history_sender *s, int64_t sent_at);
-/* Gives up on the numbers below `to`, the newest of which was sent by gone_at. Reports them as missed, unless is_silent. */
+/* Gives up on the missing numbers below `to`, but stops at the first message that we hold. The newest of them was sent by gone_at. It
+ * reports them as missed, unless is_silent or they precede our start. */
 void history_skip(struct history *h, struct turn *turn, struct history_sender *s, uint64_t to, int64_t gone_at, bool is_silent);
 
-/* Another member says how far a sender has got. starts_here: we begin at that position, unless we have had messages of the sender. */
+/* Handles a member's report of how far a sender has got, and searches for what we lack. teller: that member's slot, or UINT32_MAX.
+ * starts_here: we skip the events before that position, unless we have had messages of the sender. */
 void history_hear_position(struct history *h, struct turn *turn, const struct repair_position *position, uint32_t teller, bool starts_here);
 void history_put_position(const struct history *h, const struct turn *turn, const struct history_sender *s, struct writer *w);
 /*

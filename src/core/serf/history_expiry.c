@@ -6,6 +6,7 @@
 
 #include "core/base/memory.h"
 
+/* Two members may date the same event this far apart. */
 #define AGES_DIFFER_US 10000000
 
 bool history_expiry_wants_review(const struct history *h, const struct turn *turn)
@@ -49,7 +50,8 @@ static int64_t forgotten_until(const struct history *h, int64_t now)
     return INT64_MIN;
 }
 
-/* Without the sender's position we cannot tell its old events from new ones. So from now on we ignore all events of that age. */
+/* Forgets a sender. Without its position we cannot recognise repeats of its events. So the node's start (event_start.h) moves past its
+ * last event. */
 static void forget_sender(struct history *h, struct turn *turn, struct history_sender *s)
 {
     int64_t half_age = (history_host_time(turn, 0) - s->last_at) / 2,

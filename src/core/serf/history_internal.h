@@ -8,11 +8,12 @@
 #include "core/serf/history.h"
 
 #define HISTORY_SENDERS_MAX 65536  /* above it the oldest are forgotten */
-#define HISTORY_SENDERS_FEW 1024   /* so many senders of events are remembered for ever */
+#define HISTORY_SENDERS_FEW 1024   /* up to this many senders of events, none expires */
 #define HISTORY_REVIEW_US 30000000 /* a member that is back has at least this long to ask */
 #define HISTORY_MINUTE_US INT64_C(60000000)
 
-/* All nodes must agree on the lifetimes of facts and senders, or their sketches differ. */
+/* A *fact* is the hash of a sender's position in the sketch that anti-entropy compares. All nodes must use the same lifetimes for facts
+ * and senders, or their sketches differ. */
 static inline int64_t history_fact_lifetime_us(const struct history *h)
 {
     return h->kind != HISTORY_NOTICES ? 60 * HISTORY_MINUTE_US : HISTORY_MINUTE_US;

@@ -10,7 +10,8 @@
 
 /* Drops the events that were repeated often enough, or that are too old to be recognised at this Lamport time. */
 void unnumbered_drop_told(struct event_flow *f, struct turn *turn, uint64_t clock);
-/* Sends each of these members the next datagram of the events that were first sent by settled_at. */
+/* Sends each member one datagram of repeats, as copies or as an offer. It goes round the queue, and leaves out the events that were
+ * first sent after settled_at. */
 void unnumbered_repeat(struct event_flow *f, const struct membership *b, struct turn *turn, const uint32_t *slots, uint32_t count,
                        uint64_t settled_at);
 void unnumbered_send_offer(const struct membership *b, struct turn *turn, uint32_t slot, enum event_offer_kind kind,
