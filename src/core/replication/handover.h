@@ -21,12 +21,12 @@ struct handover {
     uint32_t open_lanes;              /* one bit each; 0 = no handover runs */
     uint32_t silent_rounds;
     uint32_t count;         /* handovers so far */
-    uint64_t next_at;       /* no routine handover begins before this attended time */
-    uint64_t patient_until; /* until then, we wait for our purge line to reach a note */
+    uint64_t next_at;       /* no routine handover begins before this instant */
+    uint64_t patient_until; /* until then, we put off notes that are newer than our purge line */
     bool is_awaited;        /* our store is not complete before this handover ends */
     uint64_t written;       /* the notes are on the disk once so many writes have left its queue */
-    uint32_t disk_failures; /* of the replica, when it began: a later one may have lost notes */
-    uint64_t second_at;     /* the attended time at which the present second began */
+    uint32_t disk_failures; /* the replica's count when the handover began; a later failure may have lost notes */
+    uint64_t second_at;     /* when the present second of the rate limit began */
     uint32_t pages;         /* how many pages we have asked for or answered in that second */
 };
 

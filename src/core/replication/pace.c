@@ -6,7 +6,7 @@
 
 #define WORK_US 1 /* what one node or entry is taken to cost */
 
-/* Books what was sent, heard or done; the debt is over at pace->free_at. */
+/* Moves free_at forward by the time that the bytes or the work cost at the configured rates, whichever is longer. */
 void pace_charge(struct pace *pace, struct turn *turn, uint64_t bytes, uint64_t work)
 {
     uint64_t from = pace->free_at > turn->now ? pace->free_at : turn->now;
@@ -15,14 +15,14 @@ void pace_charge(struct pace *pace, struct turn *turn, uint64_t bytes, uint64_t 
     pace->free_at = from + (for_bytes > for_work ? for_bytes : for_work);
 }
 
-/* A little debt does not matter, so that timers need not fire for every packet. */
+/* Repair may run 20 ms ahead of its budget, so that it needs no timer for each packet. */
 bool pace_may_go_on(const struct pace *pace, const struct turn *turn)
 {
     return pace->free_at <= turn->now + 20000;
 }
 
-/* Stops the sealing of epochs, so that the tree stays the same during a comparison. The answering node cannot know which question is the
- * last, so each holds the tree only briefly. After PACE_HOLD_US the tree moves on for as long again. */
+/* Stops the sealing of epochs, so that the tree stays the same during a comparison. The answering node cannot know which request is the
+ * last, so each request freezes the tree only for span_us. After PACE_HOLD_US, the tree stays unfrozen for equally long. */
 void pace_hold_tree(struct pace *pace, struct replica *replica, struct turn *turn, uint64_t span_us)
 {
     if (turn->now - pace->hold_began > 2 * PACE_HOLD_US || pace->hold_began == 0) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Limits what repair may take: bytes and work per second, and the time for which the tree stands still.
+ * Limits the bytes and the work that repair may use per second, and for how long it may freeze the Merkle tree.
  */
 #ifndef HEARSAY_REPLICATION_PACE_H
 #define HEARSAY_REPLICATION_PACE_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The ids of fresh writes that this node has yet to pass on, oldest first. Positions only grow. The writes from `owed` on wait for a
- * decision about their path; those before it belong to bursts, and the feeds follow them.
+ * Queues the ids of fresh writes that this node has yet to pass on, oldest first. The writes from `first` to `owed` belong to bursts, which
+ * the feeds (feeds.h) send over streams. The writes from `owed` to `end` are *owed*: eager_writes.c has not chosen their path yet.
  */
 #ifndef HEARSAY_REPLICATION_WRITE_QUEUE_H
 #define HEARSAY_REPLICATION_WRITE_QUEUE_H
