@@ -126,6 +126,7 @@ static void put_prints(struct hearsay_comparison *c, struct walk_node node, cons
     put_reply_item(c, &(struct compare_item){COMPARE_PRINTS, node.level, node.index, .numbers = {prints, 4 * own->count}});
 }
 
+/* Answers the peer's prints with the indexes of those that we lack, and the positions of our rows that it lacks. */
 static void put_unmatched(struct hearsay_comparison *c, struct walk_node node, struct walk_view *own, struct hearsay_bytes theirs)
 {
     uint8_t lacking[WALK_PRINTS_MAX], positions[8 * WALK_PRINTS_MAX];
@@ -304,6 +305,7 @@ static void describe_next_node(struct hearsay_comparison *c)
 
 /* ---- turns ---- */
 
+/* Reads the start of the peer's first message: its salt, range and root. The second side answers with the inverted salt. */
 static void on_greeting(struct hearsay_comparison *c)
 {
     struct compare_greeting theirs;

@@ -94,7 +94,7 @@ static bool sum_children(void *context, struct walk_node node, struct digest dig
 static bool list_node(void *context, struct walk_node node, struct walk_row rows[WALK_PRINTS_MAX], size_t *count)
 {
     struct row_tree *tree = context;
-    /* the walk will divide the node, so it needs no rows */
+    /* The walk will divide so large a node, so it needs no rows. */
     if (is_above_buckets(tree, node) && estimate_rows(tree, node) > WALK_PRINTS_MAX) {
         memset(rows, 0, WALK_PRINTS_MAX * sizeof *rows);
         *count = WALK_PRINTS_MAX + 1;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Sums over buckets of positions, in a Fenwick tree (P. Fenwick, 1994). It takes 16 bytes per bucket and gives the sum of any run of
- * buckets, so the inner nodes of the hash tree need no memory. Each bucket is one node of the walk.
+ * Keeps the sum of the rows' hashes for each bucket of positions, in a Fenwick tree (P. Fenwick, 1994). That takes 16 bytes per bucket and
+ * gives the sum of any run of buckets, so the inner nodes of the Merkle tree need no memory. Each bucket is one node of that tree (walk.h).
  */
 #ifndef HEARSAY_COMPARE_SUMS_H
 #define HEARSAY_COMPARE_SUMS_H
