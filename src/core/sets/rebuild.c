@@ -111,6 +111,8 @@ static bool scan_buckets(struct set_rebuild *r, enum rebuild_need need)
     return true;
 }
 
+/* Makes a bucket's sum match its listing. `before` is the sum when the listing began. If the bucket has changed since, the listing may
+ * be outdated, so the program lists it again. */
 static void correct_bucket(struct set_rebuild *r, size_t bucket, struct row_sum before)
 {
     struct hearsay_range range = sums_bucket_range(r->sums, bucket);

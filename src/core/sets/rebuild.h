@@ -42,7 +42,7 @@ struct set_rebuild {
 bool rebuild_init(struct set_rebuild *r, struct turn *turn, struct hearsay_sums *sums, struct set_holders *holders, bool is_built);
 void rebuild_deinit(struct set_rebuild *r);
 void rebuild_mark(struct set_rebuild *r, struct hearsay_range range, enum rebuild_need need);
-/* Once in each round: marks the share of all buckets that is due after elapsed_ms. */
+/* Marks the next buckets for the background scan, so that it covers all once in period_ms. Call it once in each round. */
 void rebuild_patrol(struct set_rebuild *r, uint64_t elapsed_ms, uint64_t period_ms);
 /* Begins the most urgent scan, unless one is running. Returns true if r->scan waits for a page. */
 bool rebuild_advance(struct set_rebuild *r);

@@ -23,6 +23,7 @@ void recent_add(struct recent_changes *r, const struct hearsay_allocator *memory
     bool grows = r->count == r->capacity && r->capacity < CHANGES_MAX;
     struct recent_change *ring = grows ? memory_double(memory, r->ring, &r->capacity, CHANGES_MIN, sizeof *ring) : NULL;
     if (ring != NULL) {
+        /* The changes that had wrapped around move into the new half. */
         memcpy(ring + r->count, ring, r->first * sizeof *ring);
         r->ring = ring;
     } else if (r->capacity == 0) {

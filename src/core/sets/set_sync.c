@@ -14,7 +14,7 @@
 #define SYNCS_OF_MEMBER_MAX 4 /* so that a slow member with many sets leaves room for others */
 #define EXCLUSIVE_US 500000U  /* no other sync of the set begins for this long after one has begun or brought rows */
 #define CALL_AGAIN_US 100000U
-#define STEPS_AT_ONCE 2 /* in one instant; bounds the work for a peer that does not wait for answers */
+#define STEPS_AT_ONCE 2 /* steps in one instant; this bounds the work for a peer that does not wait for answers */
 #define KEEPALIVE_US 2000000u
 #define SILENCE_US 10000000u     /* a sync ends after this long without any message */
 #define REQUEST_US 60000000u     /* the longest wait for one answer of our program */
@@ -31,7 +31,7 @@ struct set_sync {
     uint32_t stream; /* 0 = it has ended */
     uint32_t holder, round;
     struct hearsay_range range;
-    uint64_t cut; /* the older of both sides' cuts; 0 = this sync proves nothing */
+    uint64_t cut; /* the older of both sides' cuts (holders.h); 0 = this sync does not count for settling */
     bool is_accepted, is_complete;
     bool is_after_proof; /* we had already been in sync with the holder in this round when it began */
     bool has_sent_flaw;
@@ -516,7 +516,8 @@ static struct set_sync *begin_sync(struct row_set *set, struct turn *turn, const
     return s;
 }
 
-/* When holders call each other at the same time, in a pair or in a ring, the names decide who gives way. */
+/* Holders that dial each other at once, in a pair or a cycle, would all refuse as busy. So a node whose name sorts after the caller's
+ * ends its own unanswered calls. */
 static void give_way(struct row_set *set, struct turn *turn, const struct set_holder *caller)
 {
     struct hearsay_bytes ours = sets_own_name(set->all), theirs = pool_name(caller->who);
@@ -586,6 +587,7 @@ static bool keep_sync_alive(struct set_sync *s, struct turn *turn)
     if (holder != NULL && s->state != SYNC_ASKS) {
         faults_check_wait(&s->set->faults, turn, s->who->name, s->moved_at, &holder->report_at);
     }
+
     bool has_timed_out = turn->now - s->heard_at > SILENCE_US || turn->now - s->moved_at > STANDSTILL_US;
     if (has_timed_out || is_program_stuck(s->set, turn)) {
         turn->counters->drop_stream_timeout++;

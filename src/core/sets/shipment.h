@@ -21,7 +21,7 @@ struct shipment {
 
 void shipment_init(struct shipment *s, const struct hearsay_allocator *memory);
 void shipment_deinit(struct shipment *s);
-/* Begins with the differences for which we have rows. Returns false if memory is out. */
+/* Queues the positions of the differences at which we have rows to send. Returns false if memory is out. */
 bool shipment_begin(struct shipment *s, const struct hearsay_difference *differences, size_t count);
 /* The positions to read next. Returns their number, or 0 when all are read. */
 size_t shipment_wanted(const struct shipment *s, const uint64_t **positions);
