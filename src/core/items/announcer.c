@@ -92,7 +92,7 @@ static void send_entries(struct announcer *a, struct turn *turn, uint32_t slot, 
         most--;
     }
 
-    /* Each class leaves a share of the packet to the later ones, so that none starves. */
+    /* News come first, but each class leaves a share of the packet to the later ones, so that none starves. */
     size_t count = choose_entries(a, turn, ENTRY_NEWS, chosen, 0, most - most / 4);
     count = choose_entries(a, turn, ENTRY_QUIET, chosen, count, a->takes_notices ? most - most / 8 : most);
     if (a->takes_notices) {

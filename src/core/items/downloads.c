@@ -193,7 +193,7 @@ void downloads_on_wrong_piece(struct downloads *s, struct turn *turn, const stru
     struct download *d = downloads_find(s, job->stream);
     blame_sender(s, turn, job->sender);
     inventory_take(job->item, job->piece, false);
-    job->item->progress_at = turn->now; /* the wait starts anew, so that members in good standing are asked first again */
+    job->item->progress_at = turn->now; /* the wait starts anew, so that trusted members are asked first again */
     if (d != NULL) {
         downloads_close(s, turn, d);
     }
@@ -255,6 +255,7 @@ static struct inventory_holder *choose_holder(const struct downloads *s, struct 
     return NULL;
 }
 
+/* Should the item get another download? It may have one for each missing piece, and one more for each STALLED_US without progress. */
 static bool needs_download(const struct downloads *s, const struct turn *turn, const struct inventory_item *item)
 {
     uint64_t useful = inventory_missing(item) + (turn->now - item->progress_at) / STALLED_US;

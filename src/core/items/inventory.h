@@ -20,7 +20,7 @@ enum inventory_state {
     INVENTORY_DROPPED
 };
 
-/* A member that announced an item. We may ask it between these two instants. */
+/* A member that announced an item. We may download from it between the instants `from` and `until`. */
 struct inventory_holder {
     uint64_t from, until;
     uint32_t slot;
@@ -63,7 +63,7 @@ static inline uint32_t inventory_bitmap_bytes(const struct inventory_item *item)
     return (item->pieces + 7) / 8;
 }
 
-/* The number of pieces that we still need; the manifest counts as one. */
+/* Returns how many pieces we still need. Before we have the manifest, that is 1: the manifest itself. */
 static inline uint32_t inventory_missing(const struct inventory_item *item)
 {
     return item->state == INVENTORY_HEARD ? 1 : item->pieces - item->stored_count;
@@ -84,6 +84,7 @@ void inventory_sweep(struct inventory *v, struct turn *turn);
 /* Makes the item ADDED. Returns false if memory is out. */
 bool inventory_add(struct inventory_item *item, struct turn *turn, uint32_t size, struct hearsay_bytes stored);
 void inventory_drop(struct inventory_item *item, struct turn *turn, bool is_for_now);
+/* Marks a piece as requested, so that no other download asks for it, or frees it again. */
 void inventory_take(struct inventory_item *item, uint32_t piece, bool is_taken);
 bool inventory_piece_fits(const struct inventory_item *item, uint32_t piece, size_t size);
 void inventory_note_holder(struct inventory_item *item, struct inventory_holder holder);

@@ -29,6 +29,7 @@ bool item_clock_meet(struct item_clock *c, uint64_t host_now);
 /* majority_ms is the member's item_clock_majority_ms. */
 void item_clock_hear(struct item_clock *c, uint64_t host_now, uint32_t slot, uint64_t unix_ms, uint64_t majority_ms);
 uint64_t item_clock_own_ms(const struct item_clock *c, uint64_t host_now);
+/* Returns the time of the clock that is furthest ahead, among ours and the recently heard ones. */
 uint64_t item_clock_latest_ms(const struct item_clock *c, uint64_t host_now);
 /* Returns the median if there are at least two clocks and most of them agree, and otherwise 0. */
 uint64_t item_clock_majority_ms(const struct item_clock *c, uint64_t host_now);

@@ -9,8 +9,8 @@
 
 #define OF_ONE_ITEM 8
 #define OF_ONE_MEMBER 4
-#define DEAD_ENDS_MAX 2 /* we serve few members that withhold the item at once, so that each gets it whole and can pass it on sooner */
-#define SMALL_PIECES 2  /* we never refuse a withholding member so small an item, because sending it takes no longer */
+#define DEAD_ENDS_MAX 2 /* uploads of one item to members that pass it on only when it is whole; fewer finish sooner */
+#define SMALL_PIECES 2  /* DEAD_ENDS_MAX does not apply to items this small: sending takes no longer than refusing */
 #define WINDOW_LEAST 2
 #define QUEUE_TARGET_US 10000u
 #define OVERDUE_US 100000u
@@ -207,7 +207,7 @@ static void on_piece_acked(struct uploads *s, const struct turn *turn, struct up
     }
 }
 
-/* A member may request as many pieces as the item has, and the manifest. */
+/* Queues a requested piece. Returns false if we lack it, or if the member asks for too many: at once, or more in all than the item has. */
 static bool queue_request(struct upload *u, uint16_t piece)
 {
     bool is_stored = piece == HEARSAY_PIECE_MANIFEST || (piece < u->item->pieces && inventory_bit(u->item->stored, piece));
