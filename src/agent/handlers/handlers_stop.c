@@ -9,6 +9,11 @@
 #include "agent/handlers/survivors.h"
 #include "agent/log/log.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
+#define NESTED_SESSIONS_MAX 4
+
 void handlers_note_stop(struct handlers *h, int asking_session)
 {
     for (struct handler *r = h->first; r != NULL; r = r->next) {
@@ -41,6 +46,34 @@ static bool has_session(const struct handler *r, int session)
 bool handlers_run_session(const struct handlers *h, int session)
 {
     return has_session(h->first, session) || has_session(h->gone, session);
+}
+
+/* Returns the session from which this one was started, or 0. */
+static pid_t find_parent_session(pid_t session)
+{
+    char path[32], line[128] = "";
+    snprintf(path, sizeof path, "/proc/%d/stat", (int)session);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return 0;
+    }
+    (void)!read(fd, line, sizeof line - 1);
+    close(fd);
+
+    const char *rest = strrchr(line, ')'); /* "PID (NAME) S PARENT" */
+    pid_t parent = rest != NULL && strlen(rest) > strlen(") S ") ? (pid_t)strtol(rest + strlen(") S "), NULL, 10) : 0;
+    return parent > 0 ? getsid(parent) : 0;
+}
+
+int handlers_find_script(const struct handlers *h, int session)
+{
+    for (int depth = 0; session > 0 && depth < NESTED_SESSIONS_MAX; depth++) {
+        if (handlers_run_session(h, session)) {
+            return session;
+        }
+        session = find_parent_session(session);
+    }
+    return 0;
 }
 
 /* What waits while nothing runs is held for the next start. */

@@ -143,8 +143,8 @@ def a_script_that_ends_after_it_has_asked_for_the_stop_still_counts(stage: Stage
     assert words(got) == ["query", "user"]
 
 
-def the_handler_of_a_query_answers_and_leaves(stage: Stage) -> None:
-    a = Agent(stage, "a", 1, "--event-handler", f"query=echo bye; {sys.argv[1]} leave --rpc-addr {NET}.1:7373").start()
+def the_handler_of_a_query_answers_and_leaves(stage: Stage, launcher: str = "") -> None:
+    a = Agent(stage, "a", 1, "--event-handler", f"query=echo bye; {launcher} {sys.argv[1]} leave --rpc-addr {NET}.1:7373").start()
     b, answers = Agent(stage, "b", 2, "--join", a.ip).start(), stage.work / "answers"
     within("b has joined", lambda: b.run("members").count("alive") == 2)
     query = stage.enter_context(subprocess.Popen([sys.argv[1], "query", "--rpc-addr", f"{b.ip}:7373", "--timeout", "90s", "retire"],
@@ -152,6 +152,10 @@ def the_handler_of_a_query_answers_and_leaves(stage: Stage) -> None:
     stage.callback(query.kill)
     assert a.process.wait() == 0
     within("the answer arrives", lambda: "bye" in words(answers))
+
+
+def the_handler_of_a_query_answers_and_leaves_from_a_new_session(stage: Stage) -> None:
+    the_handler_of_a_query_answers_and_leaves(stage, "env -u SERF_EVENT setsid -w")  # as `su - -c` does
 
 
 def leave_and_clean_up(stage: Stage, launcher: str) -> None:
@@ -348,7 +352,7 @@ play([docker_stops_an_agent_with_a_long_and_an_overloaded_handler, a_handler_res
       a_script_that_hangs_holds_up_only_its_own_handler_after_a_restart,
       a_script_that_an_impatient_supervisor_kills_runs_once_more,
       a_script_that_is_killed_after_its_own_signal_runs_once,
-      the_handler_of_a_query_answers_and_leaves,
+      the_handler_of_a_query_answers_and_leaves, the_handler_of_a_query_answers_and_leaves_from_a_new_session,
       a_handler_leaves_from_a_new_session_and_cleans_up,
       an_agent_that_awaits_its_address_ends_only_at_a_stop,
       a_new_agent_starts_as_soon_as_the_leave_returns, a_handler_waits_for_a_supervisor_that_kills_it,
