@@ -70,15 +70,18 @@ while True:
 
 
 def the_handler_waits_for_the_end_of_a_reload(stage: Stage) -> None:
-    """The stand-in ignores the signal at first, as HAProxy does during a reload."""
+    """At first the pid file is empty and the stand-in ignores the signal, as during a reload of HAProxy."""
     upstreams, pid_file = stage.work / "upstreams.cfg", stage.work / "haproxy.pid"
     proxy = stage.enter_context(subprocess.Popen([sys.executable, "-c", RELOADING], stdin=subprocess.PIPE, stdout=subprocess.PIPE))
     stage.callback(proxy.kill)
     proxy.stdout.readline()
-    pid_file.write_text(str(proxy.pid))
+    pid_file.touch()
 
-    Agent(stage, "a", 1, "--event-handler", f"service:web={EXAMPLE}/write-upstreams {upstreams} {pid_file}").start()
+    a = Agent(stage, "a", 1, "--event-handler", f"service:web={EXAMPLE}/write-upstreams {upstreams} {pid_file}").start()
     within("the list is written", upstreams.exists)
+    within("the handler waits", lambda: "slow, execution" in a.log.read_text())
+    pid_file.write_text(str(proxy.pid))
+    a.run("info")
     proxy.stdin.close()
     within("the signal arrives", lambda: proxy.poll() == 0)
 
