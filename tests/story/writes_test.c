@@ -304,8 +304,18 @@ STORY(a_node_that_leaves_after_a_burst_hands_it_to_distant_peers)
 {
     start_store(c, 5, with_store);
     latency(c, ms(250), 0);
-    write_keys(c, n1, 0, 400);
+    write_keys(c, n1, 0, 4000); /* more than datagrams carry */
     leave(c, n1);
+    expect_entries_within(c, seconds(10), except(n1), 4000);
+}
+
+STORY(a_burst_sets_out_before_its_feeds_connect)
+{
+    start_store(c, 5, with_store);
+    latency(c, ms(250), 0);
+    write_keys(c, n1, 0, 400);
+    advance(c, ms(50));
+    crash(c, n1);
     expect_entries_within(c, seconds(10), except(n1), 400);
 }
 
