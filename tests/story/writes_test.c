@@ -116,6 +116,23 @@ STORY(rounds_do_not_resend_what_the_partner_has)
     expect(c, copies < 5, "a node sends less than five times the entries, not %" PRIu64 " times", copies);
 }
 
+STORY(the_next_round_brings_a_lost_write_also_at_400_writes_a_second)
+{
+    start_store(c, 2, with_store);
+    for (unsigned written = 0; written < 5000;) {
+        cut(c, n1, n2);
+        write_keys(c, n1, written++, 1);
+        advance(c, ms(5));
+        mend(c);
+
+        for (unsigned i = 0; i < 110; i++, written += 4) {
+            write_keys(c, n1, written, 4);
+            advance(c, ms(10));
+        }
+        expect_entries_within(c, ms(30), n2, written);
+    }
+}
+
 STORY(a_node_that_restarts_with_its_disk_has_a_missed_write_within_a_round)
 {
     start_store(c, 3, with_disk);
