@@ -44,6 +44,15 @@ class Cluster(unittest.TestCase):
         self.a.name, self.a.address = "first", "rack 7"
         self.assertEqual((self.a.name, self.a.address, self.b.name), ("first", "rack 7", "b"))
 
+    def test_a_subclass_keeps_its_private_name(self) -> None:
+        class Worker(hearsay.Node):
+            def __init__(self) -> None:
+                self._name = "first"
+                super().__init__("c", bind=f"{NET}.3", leave_propagate_ms=0)
+
+        with Worker() as node:
+            self.assertEqual((vars(node)["_name"], node.name), ("first", "c"))
+
     def test_moments_rise_with_and_without_a_set(self) -> None:
         class Empty(hearsay.Table):
             def list(self, *_: Any) -> Any:
