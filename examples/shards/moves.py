@@ -12,6 +12,8 @@ from typing import Callable
 
 from layout import REPLICAS, Layout, Message, Names, Refused, listed
 
+PATIENCE_S = 10  # for a node that is still starting, or busy
+
 
 class Operator:
     def __init__(self, path: pathlib.Path, ask: Callable[[Message], Message]) -> None:
@@ -34,21 +36,25 @@ class Operator:
         os.close(folder)
         self.layout = layout
 
-    def survey(self, also: Names = frozenset()) -> Message:
+    def survey(self) -> Message:
         """Gives the layout to all nodes that answer, and returns their reports by name."""
         self.ask({"do": "take", "layout": self.layout.dump()})
-        reports: Message = self.ask({"do": "survey", "also": sorted(also)})["reports"]
+        reports: Message = self.ask({"do": "survey", "also": []})["reports"]
         for name, report in reports.items():
             if "layout" in report and report["layout"]["number"] > self.layout.number:
                 raise Refused(f"{name} has a newer layout than {self.path}; use the file of the last change")
         return reports
 
-    def require(self, names: Names) -> None:
-        """A node that gets shards must run, and know the present layout. Only so can it tell that it has not lost its database."""
-        reports = self.survey(names)
-        for name in sorted(names):
-            if "error" in reports[name]:
-                raise Refused(f"{reports[name]['error']}; start it, and let it join")
+    def introduce(self, name: str) -> Layout:
+        """Gives the present layout to a node that will get shards. Only so can it tell that it has not lost its database. Returns its layout."""
+        deadline = time.monotonic() + PATIENCE_S
+        while True:
+            try:
+                return Layout.load(self.ask({"do": "take", "node": name, "layout": self.layout.dump()})["layout"])
+            except Refused as error:
+                if time.monotonic() > deadline:
+                    raise Refused(f"{error}; start it, and let it join") from None
+            time.sleep(0.5)
 
     def create(self, names: Names) -> None:
         first = Layout(1, names, names)
@@ -58,8 +64,7 @@ class Operator:
             raise Refused(f"{self.path} has a layout already; use add, remove or replace")
 
         for name in sorted(names):
-            known = Layout.load(self.ask({"do": "take", "node": name, "layout": Layout().dump()})["layout"])
-            if known not in (Layout(), first):
+            if self.introduce(name) not in (Layout(), first):
                 raise Refused(f"{name} belongs to a store already; use the file of its last change")
         for name in sorted(names):
             self.ask({"do": "create", "node": name, "layout": first.dump()})
@@ -71,7 +76,10 @@ class Operator:
             raise Refused(f"{self.path} has no layout; run `create`, or use the file of the last change")
         if unknown := (remove | lost) - self.layout.old - self.layout.new:
             raise Refused(f"{listed(unknown)} is not in the layout, which has {listed(self.layout.members)}")
-        self.require(add - self.layout.members)
+
+        for name in sorted(add - self.layout.members):
+            self.introduce(name)
+        self.survey()  # it refuses an outdated file
 
         self.decide(self.layout.changed(add, remove, lost))
         if self.layout.old != self.layout.new:
