@@ -491,6 +491,16 @@ static void another_product_behind_the_seed_is_no_split_brain(void **state)
     expect_kinds("fragments personality");
 }
 
+static void a_long_link_does_not_hide_blocked_tcp(void **state)
+{
+    (void)state;
+    PICTURE("AAA", "AAA", "-");
+    c.looks[2].inspection = (struct inspection){.tcp_error = ETIMEDOUT, .pings = 35, .acks = 35, .rtt_least_us = 600000};
+    c.looks[2].inspection.has_clock = true;
+    expect_incident("n2 answers over UDP, but not over TCP");
+    expect_kinds("tcp-blocked");
+}
+
 static void translates(enum product_kind product, const char *ours, const char *theirs)
 {
     char *got = dialect_translate(product, ours);
@@ -587,6 +597,7 @@ int main(void)
         cmocka_unit_test(many_former_names_at_one_address_are_a_loop),
         cmocka_unit_test(consul_keeps_datacenters_apart),
         cmocka_unit_test(another_product_behind_the_seed_is_no_split_brain),
+        cmocka_unit_test(a_long_link_does_not_hide_blocked_tcp),
         cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),
