@@ -501,6 +501,18 @@ static void a_long_link_does_not_hide_blocked_tcp(void **state)
     expect_kinds("tcp-blocked");
 }
 
+static void a_host_that_accepts_is_not_down_any_more(void **state)
+{
+    (void)state;
+    PICTURE("AAF", "AAF", "~");
+    struct text report = {0};
+    text_printf(&report, "{\"time_ms\":%lld,\"facts\":{\"seen\":[[\"timed-out\",\"n2\",0,0,2,2,\"\"]]}}", (long long)INT64_MAX);
+    c.observations[0].report = report.data;
+
+    expect_incident("n2 is frozen");
+    expect_kinds("frozen");
+}
+
 static void translates(enum product_kind product, const char *ours, const char *theirs)
 {
     char *got = dialect_translate(product, ours);
@@ -598,6 +610,7 @@ int main(void)
         cmocka_unit_test(consul_keeps_datacenters_apart),
         cmocka_unit_test(another_product_behind_the_seed_is_no_split_brain),
         cmocka_unit_test(a_long_link_does_not_hide_blocked_tcp),
+        cmocka_unit_test(a_host_that_accepts_is_not_down_any_more),
         cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),
