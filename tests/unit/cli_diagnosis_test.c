@@ -513,6 +513,20 @@ static void a_host_that_accepts_is_not_down_any_more(void **state)
     expect_kinds("frozen");
 }
 
+static void slow_paths_to_all_members_are_one_finding(void **state)
+{
+    (void)state;
+    PICTURE("AAA", "AAA", "AAA");
+    for (uint32_t i = 0; i < c.look_count; i++) {
+        saturate(i, 900 + 100 * i);
+    }
+
+    judge();
+    assert_int_equal(f.count, 1);
+    assert_non_null(strstr(f.at[0].sentence, "its own link"));
+    expect_kinds("slow");
+}
+
 static void translates(enum product_kind product, const char *ours, const char *theirs)
 {
     char *got = dialect_translate(product, ours);
@@ -611,6 +625,7 @@ int main(void)
         cmocka_unit_test(another_product_behind_the_seed_is_no_split_brain),
         cmocka_unit_test(a_long_link_does_not_hide_blocked_tcp),
         cmocka_unit_test(a_host_that_accepts_is_not_down_any_more),
+        cmocka_unit_test(slow_paths_to_all_members_are_one_finding),
         cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),

@@ -17,6 +17,8 @@ void diagnosis_of_addresses(const struct census *c, struct findings *f);
 /* Members that the seeds' names do not lead to. */
 void diagnosis_of_seeds(const struct census *c, struct findings *f);
 void diagnosis_of_reach(const struct census *c, struct findings *f);
+/* Then they probably share the slow link, and what gets lost on it says nothing about a member. */
+bool diagnosis_all_paths_are_slow(const struct census *c);
 /* is_split: the cluster is in parts, so that what one part says of members of another needs no finding of its own. */
 void diagnosis_of_views(const struct census *c, bool is_split, struct findings *f);
 /* Answers whether the cluster is in parts. */
