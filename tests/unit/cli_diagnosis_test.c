@@ -527,6 +527,16 @@ static void slow_paths_to_all_members_are_one_finding(void **state)
     expect_kinds("slow");
 }
 
+static void consuls_two_pools_must_not_be_joined(void **state)
+{
+    (void)state;
+    PICTURE("AA.", "AA.", "..A");
+    c.observations[2].product.is_wan = true;
+    judge();
+    assert_non_null(strstr(f.at[0].next, "Do not join"));
+    expect_kinds("fragments");
+}
+
 static void translates(enum product_kind product, const char *ours, const char *theirs)
 {
     char *got = dialect_translate(product, ours);
@@ -626,6 +636,7 @@ int main(void)
         cmocka_unit_test(a_long_link_does_not_hide_blocked_tcp),
         cmocka_unit_test(a_host_that_accepts_is_not_down_any_more),
         cmocka_unit_test(slow_paths_to_all_members_are_one_finding),
+        cmocka_unit_test(consuls_two_pools_must_not_be_joined),
         cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),

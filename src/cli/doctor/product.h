@@ -36,6 +36,7 @@ struct product {
     size_t build_count;
     size_t servers, servers_expected; /* Consul, Nomad: those that live, and their bootstrap_expect or 0 */
     bool is_wide;                     /* Consul, Nomad: the members are in several datacenters */
+    bool is_wan;                      /* Consul: this is the pool between datacenters */
     char datacenter[200];             /* Consul: that of a LAN pool; else "" */
     size_t founders;                  /* Consul: living servers of one datacenter that run with -bootstrap */
 };
