@@ -537,6 +537,23 @@ static void consuls_two_pools_must_not_be_joined(void **state)
     expect_kinds("fragments");
 }
 
+static void a_known_port_leads_to_the_gossip_port(void **state)
+{
+    (void)state;
+    PICTURE("~");
+    struct hearsay_address address = address_number(0);
+    address.port = 8300;
+    assert_true(place_of(&address, &c.looks[0].place));
+    c.observations[0].subject = CENSUS_NONE;
+
+    struct text all = {0};
+    judge();
+    findings_json(&f, &all);
+    assert_non_null(strstr(all.data, "gossip port, 8301"));
+    text_deinit(&all);
+    expect_kinds("frozen");
+}
+
 static void translates(enum product_kind product, const char *ours, const char *theirs)
 {
     char *got = dialect_translate(product, ours);
@@ -637,6 +654,7 @@ int main(void)
         cmocka_unit_test(a_host_that_accepts_is_not_down_any_more),
         cmocka_unit_test(slow_paths_to_all_members_are_one_finding),
         cmocka_unit_test(consuls_two_pools_must_not_be_joined),
+        cmocka_unit_test(a_known_port_leads_to_the_gossip_port),
         cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),
