@@ -58,8 +58,9 @@ static void say_failed(const struct census *c, uint32_t subject, struct findings
 
     struct text next = {0};
     text_remedy(&next,
-                "`hearsay members` shows its address; run doctor again with that as a further seed. Start the agent if it is down, or else "
-                "check its network and its key. If it is gone for good, run `hearsay force-leave NAME`.",
+                "`hearsay members` shows its address; give that to doctor as a further seed, and read the finding about that "
+                "address. Start the agent if it is down, or else check its network and its key. "
+                "If it is gone for good, run `hearsay force-leave NAME`.",
                 c->subjects[subject].key);
     finding_show(findings_add(f, FINDING_PROBLEM, "failed-member", next.data, "%s has failed: it is down, or the others cannot reach it",
                               c->subjects[subject].name),
