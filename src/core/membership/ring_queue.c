@@ -87,16 +87,6 @@ void ring_queue_drop(struct ring_queue *q, struct turn *turn, struct ring_messag
     memory_free(turn->memory, message);
 }
 
-bool ring_queue_take_due(struct ring_queue *q, struct turn *turn)
-{
-    if (!q->timer.is_armed || q->timer.at > turn->now) {
-        return false;
-    }
-
-    timers_cancel(turn->timers, &q->timer);
-    return true;
-}
-
 /* ---- datagrams ---- */
 
 struct ring_load ring_queue_load(struct ring_message *fresh, const struct membership *b, const struct turn *turn, uint64_t not_after,

@@ -42,7 +42,15 @@ struct ring_message *ring_queue_add(struct ring_queue *q, struct turn *turn, siz
 void ring_queue_plan(struct ring_queue *q, struct turn *turn, uint64_t spacing_us);
 void ring_queue_drop(struct ring_queue *q, struct turn *turn, struct ring_message *message);
 /* Returns true and cancels the timer if it is due. Each turn ends with this, because the host's timer would cost a millisecond a hop. */
-bool ring_queue_take_due(struct ring_queue *q, struct turn *turn);
+static inline bool ring_queue_take_due(struct ring_queue *q, struct turn *turn)
+{
+    if (!q->timer.is_armed || q->timer.at > turn->now) {
+        return false;
+    }
+
+    timers_cancel(turn->timers, &q->timer);
+    return true;
+}
 
 /* Fills a datagram from `fresh` on, with messages that are unsent or were sent no later than not_after. It stops at the first other one. An
  * oversized message gets a datagram of its own. With resends_recent, messages that have just left fill the remaining space, in case they

@@ -100,6 +100,13 @@ unsigned conditions_present(const struct turn *turn)
     return conditions_of_options(turn->options) | conditions_of_network(turn) | conditions_of_peers(turn) | conditions_of_size(turn);
 }
 
+/* Each probe asks about the size, so that question skips the rest. */
+bool conditions_hold(const struct turn *turn, unsigned conditions)
+{
+    bool is_about_size = (conditions & ~(unsigned)(WHEN_SMALL | WHEN_CROWD | WHEN_LULL)) == 0;
+    return ((is_about_size ? conditions_of_size(turn) : conditions_present(turn)) & conditions) != 0;
+}
+
 /* ---- evidence ---- */
 
 void conditions_on_abilities(struct turn *turn, uint32_t abilities)

@@ -56,10 +56,7 @@ struct conditions {
 unsigned conditions_present(const struct turn *turn);
 
 /* Does any of these conditions hold? */
-static inline bool conditions_hold(const struct turn *turn, unsigned conditions)
-{
-    return (conditions_present(turn) & conditions) != 0;
-}
+bool conditions_hold(const struct turn *turn, unsigned conditions);
 
 /* A ping or an ack of a member has shown these abilities. */
 void conditions_on_abilities(struct turn *turn, uint32_t abilities);
