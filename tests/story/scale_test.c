@@ -411,6 +411,29 @@ STORY(a_plain_cluster_of_hearsay_nodes_joins_by_lists_and_still_broadcasts)
     expect_heard_within(c, seconds(10), except(n2), "after");
 }
 
+static void have_long_tags(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    static char value[200];
+    static const struct hearsay_tag tag = {"about", value};
+    (void)c, (void)number;
+    memset(value, 'x', sizeof value - 1);
+    options->tags = &tag;
+    options->tag_count = 1;
+    options->compression = 0;
+}
+
+/* It learns all members from its seed, and queues a rumour about each. */
+STORY(a_newcomer_does_not_repeat_at_length_what_all_know)
+{
+    start_calm(c, have_long_tags);
+    start_apart_with(c, 1, have_long_tags);
+    join(c, n(MEMBERS + 1), n1);
+    advance(c, seconds(15));
+
+    unsigned bytes = (unsigned)host_of(c, n(MEMBERS + 1))->traffic.packet_bytes_out;
+    expect(c, bytes < 120000, "it sends less than 120 kB, not %u bytes", bytes);
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);

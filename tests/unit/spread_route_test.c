@@ -115,12 +115,12 @@ static void events_never_flood_a_member_that_cannot_ask_again_nor_exceed_a_low_r
     }
 }
 
-static void another_program_never_gets_only_ids(void **state)
+static void another_program_never_gets_only_ids_or_fewer_copies(void **state)
 {
     (void)state;
     for (unsigned cell = 0; cell < TRIPS; cell++) {
         struct trip t = trip_at(cell);
-        MUST(implies(is_under(t, WHEN_OTHER_PROGRAM), !t.route.repeats_by_id));
+        MUST(implies(is_under(t, WHEN_OTHER_PROGRAM), !t.route.repeats_by_id && !t.route.has_few_copies));
     }
 }
 
@@ -158,7 +158,7 @@ int main(void)
         cmocka_unit_test(a_claim_never_waits_for_a_pace),
         cmocka_unit_test(events_never_flood_a_member_that_cannot_ask_again_nor_exceed_a_low_rate),
         cmocka_unit_test(writes_are_gossiped_beside_a_member_that_passes_no_burst_on),
-        cmocka_unit_test(another_program_never_gets_only_ids),
+        cmocka_unit_test(another_program_never_gets_only_ids_or_fewer_copies),
         cmocka_unit_test(queries_take_the_rings_with_events_and_are_gossiped_where_no_repair_follows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,6 +11,7 @@
 #define LOSSY_PROBES 10       /* a loss counts for so many probe intervals */
 #define USUAL_PACKET_RATE 200 /* a lower eager_packets_per_second sets WHEN_LOW_RATE, so that this rate paces events */
 #define LARGE_CLUSTER 200     /* a smaller cluster converges sooner if it gossips all joins */
+#define BACKLOG_RUMORS 24
 #define CROWD_WINDOW_US 1000000U
 #define CROWD_CALM_US 400000U   /* a crowd is over when nobody has joined for so long */
 #define CROWD_MOST_US 10000000U /* joins prolong a crowd only for so long; once it has ended, further joins may start a new one */
@@ -42,6 +43,9 @@ static unsigned conditions_of_network(const struct turn *turn)
     }
     if (turn->far_us > 0 && !c->has_sites) {
         present |= WHEN_FAR;
+    }
+    if (c->has_backlog) {
+        present |= WHEN_BACKLOG;
     }
     return present;
 }
@@ -145,6 +149,11 @@ void conditions_on_loss(struct turn *turn)
 void conditions_on_missed(struct turn *turn)
 {
     turn->conditions->missed_until = turn->now + MISSED_US;
+}
+
+void conditions_on_queue(struct turn *turn, uint32_t waiting)
+{
+    turn->conditions->has_backlog = waiting >= BACKLOG_RUMORS && features_adapt_to_load(turn->options);
 }
 
 void conditions_on_join(struct turn *turn)

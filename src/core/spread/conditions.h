@@ -36,7 +36,9 @@ enum condition {
     WHEN_WITHOUT_FEEDS = 1 << 15, /* a member that holds the store and has spoken lately does not pass bursts on */
     WHEN_RANDOM_HOLDER = 1 << 16, /* WHEN_WITHOUT_FEEDS in a small cluster, where that member gossips all writes at random */
 
-    WHEN_LAST = WHEN_RANDOM_HOLDER
+    WHEN_BACKLOG = 1 << 17, /* many claims wait for random gossip, as after a join or a healed partition */
+
+    WHEN_LAST = WHEN_BACKLOG
 };
 
 /* What an older peer can lack: offers of events by id, numbered events, the rings, generations, or the relaying of bursts of writes.
@@ -49,7 +51,7 @@ struct conditions {
     uint64_t counted_since; /* the start of the window in which `joins` are counted */
     uint32_t joins;
     uint64_t crowded_since, calm_at; /* the crowd ends at calm_at, unless more join; 0 = there was none */
-    bool has_sites;
+    bool has_sites, has_backlog;
 };
 
 /* Returns the bits of all conditions that hold now. */
@@ -66,6 +68,8 @@ void conditions_on_census(struct turn *turn, bool lacks_life, uint64_t until);
 void conditions_on_loss(struct turn *turn);
 /* A member has asked for events that it missed. */
 void conditions_on_missed(struct turn *turn);
+/* So many claims and intents did not fit into the last packet. */
+void conditions_on_queue(struct turn *turn, uint32_t waiting);
 /* A member has joined. */
 void conditions_on_join(struct turn *turn);
 /* Sets the end of this node's quiet period (streams/mass_join.h). */

@@ -21,6 +21,7 @@ enum traffic {
 struct route {
     bool uses_rings;
     bool adds_random;    /* random members get copies */
+    bool has_few_copies; /* random gossip ends after retransmit_mult copies, since the rings and repair bring the rest */
     bool resends_recent; /* a packet also repeats what has just left */
     bool is_paced;       /* it leaves at eager_packets_per_second */
     bool repeats_by_id;  /* a repeat only offers ids, even to members that are not known to take offers */
