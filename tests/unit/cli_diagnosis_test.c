@@ -554,6 +554,20 @@ static void a_known_port_leads_to_the_gossip_port(void **state)
     expect_kinds("frozen");
 }
 
+static void slow_paths_do_not_hide_a_closed_port(void **state)
+{
+    (void)state;
+    PICTURE("AAA", "AAA", "-");
+    for (uint32_t i = 0; i < c.look_count; i++) {
+        saturate(i, 1100);
+    }
+    c.looks[2].inspection.tcp_error = ECONNREFUSED;
+    c.looks[2].inspection.has_clock = true;
+
+    judge();
+    expect_kinds("tcp-blocked slow");
+}
+
 static void translates(enum product_kind product, const char *ours, const char *theirs)
 {
     char *got = dialect_translate(product, ours);
@@ -655,6 +669,7 @@ int main(void)
         cmocka_unit_test(slow_paths_to_all_members_are_one_finding),
         cmocka_unit_test(consuls_two_pools_must_not_be_joined),
         cmocka_unit_test(a_known_port_leads_to_the_gossip_port),
+        cmocka_unit_test(slow_paths_do_not_hide_a_closed_port),
         cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),
