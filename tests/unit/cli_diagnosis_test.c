@@ -568,6 +568,20 @@ static void slow_paths_do_not_hide_a_closed_port(void **state)
     expect_kinds("tcp-blocked slow");
 }
 
+static void mostly_slow_paths_may_be_our_own_link(void **state)
+{
+    (void)state;
+    PICTURE("AA", "AA");
+    for (uint32_t i = 0; i < c.look_count; i++) {
+        saturate(i, 700);
+        c.looks[i].inspection.pings = c.looks[i].inspection.acks;
+    }
+
+    judge();
+    assert_non_null(strstr(f.at[0].evidence.at[1], "this host's own"));
+    expect_kinds("slow");
+}
+
 static void translates(enum product_kind product, const char *ours, const char *theirs)
 {
     char *got = dialect_translate(product, ours);
@@ -670,6 +684,7 @@ int main(void)
         cmocka_unit_test(consuls_two_pools_must_not_be_joined),
         cmocka_unit_test(a_known_port_leads_to_the_gossip_port),
         cmocka_unit_test(slow_paths_do_not_hide_a_closed_port),
+        cmocka_unit_test(mostly_slow_paths_may_be_our_own_link),
         cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),
