@@ -582,6 +582,16 @@ static void mostly_slow_paths_may_be_our_own_link(void **state)
     expect_kinds("slow");
 }
 
+static void two_founders_must_not_be_joined(void **state)
+{
+    (void)state;
+    PICTURE("A.", ".A");
+    c.observations[0].product.founders = c.observations[1].product.founders = 1;
+    judge();
+    assert_non_null(strstr(f.at[0].next, "Do not join"));
+    expect_kinds("fragments");
+}
+
 static void translates(enum product_kind product, const char *ours, const char *theirs)
 {
     char *got = dialect_translate(product, ours);
@@ -685,6 +695,7 @@ int main(void)
         cmocka_unit_test(a_known_port_leads_to_the_gossip_port),
         cmocka_unit_test(slow_paths_do_not_hide_a_closed_port),
         cmocka_unit_test(mostly_slow_paths_may_be_our_own_link),
+        cmocka_unit_test(two_founders_must_not_be_joined),
         cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),
