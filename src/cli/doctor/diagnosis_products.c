@@ -112,6 +112,7 @@ static void say_few_servers(const struct census *c, const struct product *p, con
                                        product_title(p->kind), result);
     if (p->servers_expected > 0) {
         finding_show(one, "bootstrap_expect is %zu", p->servers_expected);
+        finding_show(one, "a new cluster elects no leader until that many servers have met");
     }
 
     uint32_t *left = must(calloc((size_t)c->subject_count + 1, sizeof *left)), count = 0;
