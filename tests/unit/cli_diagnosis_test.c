@@ -592,6 +592,22 @@ static void two_founders_must_not_be_joined(void **state)
     expect_kinds("fragments");
 }
 
+static void some_notes_deny_that_all_answer(void **state)
+{
+    (void)state;
+    static const char *const noted[] = {"slow", "restart-loop", "member-missing"};
+    PICTURE("A");
+    for (size_t i = 0; i < sizeof noted / sizeof noted[0]; i++) {
+        json_t *incidents = json_pack("[{s:s}]", "cause", noted[i]);
+        assert_int_equal(diagnosis_misses_somebody(&f, incidents), i > 0);
+        json_decref(incidents);
+    }
+
+    findings_observe(&f, FINDING_NOTE, "seed-silent", "nobody answers");
+    assert_true(diagnosis_misses_somebody(&f, NULL));
+    expect_kinds("seed-silent");
+}
+
 static void translates(enum product_kind product, const char *ours, const char *theirs)
 {
     char *got = dialect_translate(product, ours);
@@ -696,6 +712,7 @@ int main(void)
         cmocka_unit_test(slow_paths_do_not_hide_a_closed_port),
         cmocka_unit_test(mostly_slow_paths_may_be_our_own_link),
         cmocka_unit_test(two_founders_must_not_be_joined),
+        cmocka_unit_test(some_notes_deny_that_all_answer),
         cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),

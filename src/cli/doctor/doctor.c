@@ -74,7 +74,7 @@ static void print_text(struct census *c, const struct findings *f, const json_t 
         serious += f->at[i].severity != FINDING_NOTE && f->at[i].incident < 0;
     }
     if (serious == 0 && seen > 0) {
-        puts("they agree, and all answer");
+        puts(diagnosis_misses_somebody(f, incidents) ? "they agree, but see the notes" : "they agree, and all answer");
     } else {
         printf("%zu finding%s\n", serious, serious == 1 ? "" : "s");
     }
