@@ -331,9 +331,11 @@ STORY(a_burst_sets_out_before_its_feeds_connect)
     start_store(c, 5, with_store);
     latency(c, ms(250), 0);
     write_keys(c, n1, 0, 400);
+    advance(c, ms(100));
+    write_keys(c, n1, 400, 400);
     advance(c, ms(50));
     crash(c, n1);
-    expect_entries_within(c, seconds(10), except(n1), 400);
+    expect_entries_within(c, seconds(10), except(n1), 800);
 }
 
 /* ---- repair of many writes ---- */
