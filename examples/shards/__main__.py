@@ -90,7 +90,7 @@ def main(given: argparse.Namespace) -> None:
             raise Refused(f"there is no row {given.key}")
         print(value)
     elif given.command == "status":
-        print_status(ask_node({"do": "survey", "also": [], "count": True})["reports"])
+        print_status(ask_node({"do": "survey", "count": True})["reports"])
     else:
         operate(Operator(given.layout, ask_node), given)
 

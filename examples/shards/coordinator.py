@@ -6,7 +6,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import random
-from collections.abc import Iterable
 from typing import Optional
 
 import hearsay
@@ -38,8 +37,8 @@ class Coordinator:
             await self.share_layout(random.choice(self.living() or [self.replica.node.name]))
             await asyncio.sleep(1)
 
-    async def survey(self, also: Iterable[str], *, count: bool) -> Message:
-        names = sorted({*self.replica.layout.members, *self.living(), *also})
+    async def survey(self, *, count: bool) -> Message:
+        names = sorted({*self.replica.layout.members, *self.living()})
         reports = await asyncio.gather(*(self.share_layout(name, count=count) for name in names))
         return dict(zip(names, reports))
 

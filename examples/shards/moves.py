@@ -39,7 +39,7 @@ class Operator:
     def survey(self) -> Message:
         """Gives the layout to all nodes that answer, and returns their reports by name."""
         self.ask({"do": "take", "layout": self.layout.dump()})
-        reports: Message = self.ask({"do": "survey", "also": []})["reports"]
+        reports: Message = self.ask({"do": "survey"})["reports"]
         for name, report in reports.items():
             if "layout" in report and report["layout"]["number"] > self.layout.number:
                 raise Refused(f"{name} has a newer layout than {self.path}; use the file of the last change")
@@ -77,9 +77,9 @@ class Operator:
         if unknown := (remove | lost) - self.layout.old - self.layout.new:
             raise Refused(f"{listed(unknown)} is not in the layout, which has {listed(self.layout.members)}")
 
+        self.survey()  # it refuses an outdated file, which would make a wiped member look like a newcomer
         for name in sorted(add - self.layout.members):
             self.introduce(name)
-        self.survey()  # it refuses an outdated file
 
         self.decide(self.layout.changed(add, remove, lost))
         if self.layout.old != self.layout.new:

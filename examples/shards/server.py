@@ -24,7 +24,7 @@ LAYOUT_TIMEOUT_S = 20  # a node that takes a layout opens all its sets anew
 async def handle(coordinator: Coordinator, request: Message) -> Message:
     action, key, value = request["do"], request.get("key"), request.get("value")
     if action == "survey":
-        return {"reports": await coordinator.survey(request["also"], count=bool(request.get("count")))}
+        return {"reports": await coordinator.survey(count=bool(request.get("count")))}
     if action in ("create", "take"):
         return await coordinator.peers.ask(request.get("node", coordinator.replica.node.name), request, LAYOUT_TIMEOUT_S)
 
