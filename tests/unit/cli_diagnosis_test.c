@@ -608,6 +608,18 @@ static void some_notes_deny_that_all_answer(void **state)
     expect_kinds("seed-silent");
 }
 
+static void clusters_with_all_their_servers_must_not_be_joined(void **state)
+{
+    (void)state;
+    PICTURE("A.", ".A");
+    for (int i = 0; i < 2; i++) {
+        c.observations[i].product.servers = c.observations[i].product.servers_expected = 3;
+    }
+    judge();
+    assert_non_null(strstr(f.at[0].next, "Do not join"));
+    expect_kinds("fragments");
+}
+
 static void translates(enum product_kind product, const char *ours, const char *theirs)
 {
     char *got = dialect_translate(product, ours);
@@ -713,6 +725,7 @@ int main(void)
         cmocka_unit_test(mostly_slow_paths_may_be_our_own_link),
         cmocka_unit_test(two_founders_must_not_be_joined),
         cmocka_unit_test(some_notes_deny_that_all_answer),
+        cmocka_unit_test(clusters_with_all_their_servers_must_not_be_joined),
         cmocka_unit_test(remedies_have_the_commands_of_the_product),
         cmocka_unit_test(who_names_too_many_is_not_believed_to_the_end),
         cmocka_unit_test(who_was_only_pinged_is_not_missed),
