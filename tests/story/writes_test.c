@@ -102,9 +102,16 @@ STORY(every_write_reaches_a_small_cluster_within_30_ms)
     }
 }
 
+/* Our values are mostly zeros, so compression would hide needless copies. */
+static void with_plain_packets(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->compression = 0;
+}
+
 STORY(rounds_do_not_resend_what_the_partner_has)
 {
-    start_store(c, 12, with_store);
+    start_store(c, 12, with_plain_packets);
     uint64_t before = 0;
     for (unsigned i = 0; i < 2000; i++) {
         before = i == 1500 ? bytes_sent(c, everyone) : before;
