@@ -169,6 +169,23 @@ static void quick_relays(struct story *c, struct hearsay_options *options, unsig
     options->watch_connections = 0;
 }
 
+static void slow_to_judge(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    unwatched(c, options, number);
+    options->suspicion_mult = 30;
+}
+
+STORY(a_suspect_is_still_probed)
+{
+    start_with(c, 2, slow_to_judge);
+    crash(c, n2);
+    expect_sees_within(c, seconds(10), n1, n2, SUSPECT);
+
+    uint64_t before = counters_of(c, n1)->probes;
+    advance(c, seconds(15));
+    expect(c, counters_of(c, n1)->probes > before, "n1 goes on probing");
+}
+
 STORY(a_verdict_carries_its_evidence)
 {
     start_with(c, 6, quick_relays);

@@ -32,7 +32,7 @@ within 'the agent starts' is_at 10.1.0.1
 
 kill -STOP "$pid"
 seq 1000 | sed 's|.*|addr add 10.2.0.1/32 dev far\naddr del 10.2.0.1/32 dev far|' | ip -batch -
-for host in 2 3; do # the overflow itself makes it look once
+for host in 2 3 4; do # its start and the overflow each make it look once
     ip addr flush dev near
     ip addr add "10.1.0.$host/24" dev near
     kill -CONT "$pid"
