@@ -33,6 +33,7 @@ until grep -q 'member-join n2' "$work/n1" && grep -q 'member-join n1' "$work/n2"
 done
 kill -INT $second
 wait $second
+second='' # its id may be given to another process
 until grep -q 'member-leave n2' "$work/n1"; do
     [ "$(date +%s)" -lt $deadline ] || { echo 'n1 did not see n2 leave'; exit 1; }
     sleep 0.05
