@@ -4,6 +4,7 @@
 # The server of `hearsay sim play`, without a browser: play_server.py PROGRAM. Films, their replay, their limits, and the README's picture.
 import json
 import random
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -32,6 +33,16 @@ def a_film_is_the_run_of_sim_cluster(stage):
     assert not any("arrives" in r for r in records if r["is"] == "packet" and r["to"] == 2 and r["t"] > 2e6)
     assert {"ping", "ack", "indirect-ping", "nack", "suspect", "dead", "entry"} <= {m["is"] for r in records for m in r.get("messages", [])}
     assert server.film({**SMALL, "duration": 5})["records"] + server.film(SMALL, 5000000)["records"] == records, "parts make the whole"
+
+
+def the_heaviest_choice_of_the_menus_is_within_the_limits(stage):
+    """Loss raises false suspicions, whose packets soon fill a film."""
+    server = Server(stage)
+    menus = dict(re.findall(r'<select id="(\w+)">(.*)</select>', server.ask("")[1]))
+    race = {"nodes": int(menus["nodes"].split(">")[-1]), "loss": float(menus["loss"].split('"')[-2]), "duration": 20, "jitter": 0.02,
+            "options": {"store": 1, "store_eager": 0}, "faults": [{"at": 5.5, "fault": "write", "nodes": "1-1"}]}
+    status, text = server.ask("film?from=5000000", {**SMALL, **race})
+    assert status == 200, text
 
 
 def each_limit_has_its_refusal(stage):
@@ -96,5 +107,6 @@ def the_picture_of_the_readme_can_be_made_again(stage):
         assert "@keyframes" in svg
 
 
-play([a_film_is_the_run_of_sim_cluster, each_limit_has_its_refusal, odd_scenarios_get_a_film_or_a_refusal, a_run_that_0_6_0_has_saved_opens,
+play([a_film_is_the_run_of_sim_cluster, the_heaviest_choice_of_the_menus_is_within_the_limits, each_limit_has_its_refusal,
+      odd_scenarios_get_a_film_or_a_refusal, a_run_that_0_6_0_has_saved_opens,
       the_commands_name_what_is_wrong, the_picture_of_the_readme_can_be_made_again])
