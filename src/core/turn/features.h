@@ -38,7 +38,7 @@ static inline bool features_repair(const struct hearsay_options *o)
     return o->extensions && o->announce_abilities;
 }
 
-/* News about members and writes travels on the rings. */
+/* The rings carry writes, and news about members. */
 static inline bool features_rings(const struct hearsay_options *o)
 {
     return features_repair(o) && o->eager && o->rings;
