@@ -454,6 +454,26 @@ STORY(a_reader_that_takes_a_message_every_30_s_loses_nothing)
     expect_all_arrive(c, 40, 60);
 }
 
+STORY(large_messages_that_wait_for_their_turn_hear_of_a_read_that_ends_a_hold)
+{
+    begin(c, 6, NULL);
+    latency(c, ms(10), 0);
+    for (unsigned i = 2; i <= 6; i++) {
+        send_many(c, n(i), n1, 1, HEARSAY_MESSAGE_MAX); /* only four are assembled at once */
+    }
+    advance(c, ms(200));
+    hold(c, n1, true);
+    advance(c, seconds(22));
+    hold(c, n1, true);
+    advance(c, seconds(29));
+
+    hold(c, n1, false);
+    hold(c, n1, true); /* the next message has filled the queue */
+    advance(c, seconds(29));
+    hold(c, n1, false);
+    expect_all_arrive(c, 6, 1);
+}
+
 STORY(a_reader_that_only_begins_and_ends_holds_is_not_flooded)
 {
     begin(c, 9, NULL);
