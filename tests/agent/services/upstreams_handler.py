@@ -59,7 +59,8 @@ def haproxy_follows_the_handler_through_a_failure_and_a_recovery(stage: Stage) -
 
 
 RELOADING = """
-import signal, sys, time
+import pathlib, signal, sys, time
+pathlib.Path("/proc/self/comm").write_text("haproxy")
 signal.signal(signal.SIGUSR2, signal.SIG_IGN)
 print(flush=True)
 sys.stdin.read()
@@ -86,7 +87,20 @@ def the_handler_waits_for_the_end_of_a_reload(stage: Stage) -> None:
     within("the signal arrives", lambda: proxy.poll() == 0)
 
 
+def the_handler_spares_a_process_that_has_the_id_of_a_former_haproxy(stage: Stage) -> None:
+    script = "import signal, sys; signal.signal(signal.SIGUSR2, lambda *_: sys.exit(1)); print(flush=True); sys.stdin.read()"
+    other = stage.enter_context(subprocess.Popen([sys.executable, "-c", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+    other.stdout.readline()
+    (stage.work / "haproxy.pid").write_text(str(other.pid))
+
+    said = subprocess.check_output([EXAMPLE / "write-upstreams", "upstreams.cfg", "haproxy.pid"], cwd=stage.work, text=True,
+                                   input='{"service": "web", "services": []}')
+    other.stdin.close()
+    assert other.wait() == 0 and "does not run" in said
+
+
 if not shutil.which("haproxy"):
     print("skipped: haproxy is not installed")
     sys.exit(77)
-play([haproxy_follows_the_handler_through_a_failure_and_a_recovery, the_handler_waits_for_the_end_of_a_reload])
+play([haproxy_follows_the_handler_through_a_failure_and_a_recovery, the_handler_waits_for_the_end_of_a_reload,
+      the_handler_spares_a_process_that_has_the_id_of_a_former_haproxy])
