@@ -81,11 +81,22 @@ static void excuse_focus(struct incidents *all)
     }
 }
 
-/* If nobody answers the asker in time, the slow link is its own. Of two members, it may be that of either. */
+/* Serf agents owe no answer, and a suspect may have another fault. */
+static uint32_t count_unpunctual(const struct evidence *e)
+{
+    uint32_t count = 0;
+    for (uint32_t p = 0; p < e->party_count; p++) {
+        bool is_awaited = e->parties[p].status == HEARSAY_ALIVE && e->parties[p].reply == REPLY_MISSING;
+        count += is_awaited || tally_of(e, p, FACTS(LATE), ANY_TIME).facts > 0;
+    }
+    return count;
+}
+
+/* If nobody answers the asker in time, the slow link is its own. If it has tested only one path, it may be that of either end. */
 void find_slow_links(struct incidents *all)
 {
     const struct evidence *e = all->evidence;
-    bool is_pair = parties_listed(e) == 2, is_asker_a_member = party_is_listed(&e->parties[e->asker]);
+    bool is_pair = count_unpunctual(e) == 1, is_asker_a_member = party_is_listed(&e->parties[e->asker]);
     for (uint32_t p = 0; p < e->party_count; p++) {
         const struct fact *late = tally_of(e, p, FACTS(LATE), ANY_TIME).newest;
         if (late == NULL || late->count < EVIDENCE_LATE_MS || !party_is_unexplained(all, p)) {
@@ -101,7 +112,8 @@ void find_slow_links(struct incidents *all)
             incident_add(incident, p, ROLE_MEMBER, late->first_ms);
             incident_prove(incident, "It may be the link of either; ping a third host from both.");
         } else if (is_own) {
-            incident_prove(incident, "No other member answers it in time either.");
+            incident_prove(incident,
+                           "No other member answers it in time either. If a ping to its gateway is quick, their links are the slow ones.");
             excuse_focus(all);
         }
     }
