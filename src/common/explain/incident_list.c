@@ -162,18 +162,22 @@ uint32_t incident_first(const struct evidence *e, const struct incident *inciden
     return party;
 }
 
+/* That the observer is a poor witness counts only if no other incident explains the fact. */
 static int index_of_explanation(const struct incidents *all, enum fact_kind kind, uint32_t observer, uint32_t subject)
 {
+    int of_witness = -1;
     for (size_t i = 0; i < all->count; i++) {
         const struct cause_row *row = &causes[all->at[i].cause];
         uint64_t kinds = row->anywhere;
         kinds |= subject != NOBODY && all->at[i].roles[subject] != ROLE_NONE ? row->absorbs : 0;
-        kinds |= observer != NOBODY && all->at[i].roles[observer] == ROLE_MEMBER ? row->of_witness : 0;
         if ((kinds >> kind & 1) != 0) {
             return (int)i;
         }
+        if (of_witness < 0 && observer != NOBODY && all->at[i].roles[observer] == ROLE_MEMBER && (row->of_witness >> kind & 1) != 0) {
+            of_witness = (int)i;
+        }
     }
-    return -1;
+    return of_witness;
 }
 
 bool incidents_cover(const struct incidents *all, enum fact_kind kind, uint32_t observer, uint32_t subject)
