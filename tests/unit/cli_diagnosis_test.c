@@ -442,6 +442,19 @@ static void a_saturated_link_is_neither_loss_nor_a_clock(void **state)
     expect_kinds("slow");
 }
 
+static void a_slow_majority_is_no_measure(void **state)
+{
+    (void)state;
+    PICTURE("AAA", "AAA", "AAA");
+    for (uint32_t i = 1; i < c.look_count; i++) {
+        saturate(i, 850);
+        c.looks[i].inspection.pings = c.looks[i].inspection.acks;
+    }
+
+    judge();
+    expect_kinds("slow");
+}
+
 static void bad_paths_from_outside_may_be_our_own_fault(void **state)
 {
     (void)state;
@@ -712,6 +725,7 @@ int main(void)
         cmocka_unit_test(two_clocks_need_a_third_to_decide),
         cmocka_unit_test(a_late_member_is_slow_and_not_blocked),
         cmocka_unit_test(a_saturated_link_is_neither_loss_nor_a_clock),
+        cmocka_unit_test(a_slow_majority_is_no_measure),
         cmocka_unit_test(bad_paths_from_outside_may_be_our_own_fault),
         cmocka_unit_test(many_former_names_at_one_address_are_a_loop),
         cmocka_unit_test(consul_keeps_datacenters_apart),

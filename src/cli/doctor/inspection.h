@@ -33,6 +33,7 @@ static inline bool inspection_is_seen(const struct inspection *i)
 }
 
 #define INSPECTION_LATE_US 1000000 /* members on a LAN suspect whoever needs so long */
+#define INSPECTION_SLOW_US 800000  /* for every ping; from here on `status` warns too */
 
 /* The longest that it took to answer. A state sync may be large, so it counts only where no ping was answered. */
 static inline uint64_t inspection_delay_us(const struct inspection *i)
@@ -42,7 +43,7 @@ static inline uint64_t inspection_delay_us(const struct inspection *i)
 
 static inline bool inspection_is_late(const struct inspection *i)
 {
-    return inspection_delay_us(i) >= INSPECTION_LATE_US;
+    return inspection_delay_us(i) >= INSPECTION_LATE_US || (i->acks > 0 && i->rtt_least_us >= INSPECTION_SLOW_US);
 }
 
 /* The kernel accepts connections. If that was quick, the delay is the process's. */
