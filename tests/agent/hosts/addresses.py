@@ -275,6 +275,16 @@ def a_lossy_wan_moves_nobody(lab):
     keep_addresses_despite(lab, "meta l4proto udp numgen random mod 10 '<' 4", 40, "-profile", "wan")
 
 
+def many_ipv6_addresses_cost_little(lab):
+    """A node of Kubernetes has one for each service. Only one address of the card is not deprecated."""
+    a = Machine(lab, "a", "eth0 lan 2001:db8::a1/64", "kube-ipvs0 services")
+    a.shell("ip address add 2001:db8::b2/64 dev eth0 nodad preferred_lft 0;"
+            "seq -f 'address add fd00::%g/128 dev kube-ipvs0 nodad' 400 | ip -batch -")
+    assert own_address(a.start()) == "2001:db8::a1"
+    bytes_read = int(Path(f"/proc/{a.process.pid}/io").read_text().split()[1])
+    assert bytes_read < 5_000_000, "it reads the kernel's list once for each address"
+
+
 # ---- networks, and addresses that come late ----
 
 def an_agent_waits_for_its_network_and_follows_it(lab):
@@ -367,7 +377,8 @@ def discovery_follows_bind(lab):
 QUICK = [a_cable_beside_wifi_changes_nothing, without_a_record_the_cluster_remembers,
          hosts_in_different_homes_move_to_their_overlay,
          the_route_to_a_seed_moves_nobody, an_agent_waits_for_its_network_and_follows_it, a_network_keeps_its_address_and_takes_a_port,
-         mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind, the_default_applies_without_the_flag_or_the_link]
+         mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind, the_default_applies_without_the_flag_or_the_link,
+         many_ipv6_addresses_cost_little]
 SLOW = [the_recipe_for_an_overlay_works, the_wait_ends_after_a_minute, a_lossy_wan_moves_nobody, only_a_record_outlasts_a_blocked_lan,
         blocked_udp_moves_nobody, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay, a_seed_returns_to_its_lan_after_a_restart_too,
         a_private_card_is_taken_only_on_request, a_first_node_without_seeds_moves_too, a_program_follows_the_same_table,
@@ -376,5 +387,6 @@ SLOW = [the_recipe_for_an_overlay_works, the_wait_ends_after_a_minute, a_lossy_w
         the_remedy_names_the_network_where_a_lan_hides_the_overlay]
 WITHOUT_WITNESS = [the_recipe_for_an_overlay_works, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay,
                    a_network_keeps_its_address_and_takes_a_port, mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind,
-                   the_wait_ends_after_a_minute, two_nodes_find_each_other_after_one_join, a_seed_returns_to_its_lan_after_a_restart_too]
+                   the_wait_ends_after_a_minute, two_nodes_find_each_other_after_one_join, a_seed_returns_to_its_lan_after_a_restart_too,
+                   many_ipv6_addresses_cost_little]
 WITNESSED = [test for test in QUICK + SLOW if test not in WITHOUT_WITNESS]
