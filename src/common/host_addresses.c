@@ -78,11 +78,20 @@ bool host_scope_is_set(const struct host_scope *scope)
     return scope->interface[0] != '\0' || scope->network.address.size > 0;
 }
 
+/* A wide network such as 172.16.0.0/12 includes Docker's bridge only by accident. */
+static bool is_meant(const struct network *network, const struct host_address *candidate)
+{
+    return !host_address_is_for_guests(candidate) || network->bits >= candidate->subnet_bits ||
+           address_same_host(&candidate->address, &network->address);
+}
+
 bool host_scope_contains(const struct host_scope *scope, const struct host_address *candidate)
 {
-    bool is_on_interface = scope->interface[0] == '\0' || strcmp(scope->interface, candidate->interface) == 0;
     bool is_in_network = scope->network.address.size == 0 || network_contains(&scope->network, &candidate->address);
-    return is_on_interface && is_in_network;
+    if (scope->interface[0] != '\0') {
+        return is_in_network && strcmp(scope->interface, candidate->interface) == 0;
+    }
+    return is_in_network && is_meant(&scope->network, candidate);
 }
 
 /* ---- one address ---- */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The addresses of a host as a list, and which of them serves other hosts best. The driver fills the list from the system, and the
- * simulator from its hosts. These functions are pure, and ignore ports.
+ * The addresses of a host as a list, and which of them serves other hosts best. The driver fills the list from the system. These
+ * functions are pure, and ignore ports.
  */
 #ifndef HEARSAY_COMMON_HOST_ADDRESSES_H
 #define HEARSAY_COMMON_HOST_ADDRESSES_H
@@ -41,6 +41,7 @@ bool network_parse(const char *text, struct network *network);
 bool network_contains(const struct network *network, const struct hearsay_address *address);
 
 bool host_scope_is_set(const struct host_scope *scope);
+/* Without an interface, a network that is wider than a network of guests leaves their address out, unless it names it. */
 bool host_scope_contains(const struct host_scope *scope, const struct host_address *candidate);
 
 struct network host_subnet(const struct host_address *candidate);

@@ -157,6 +157,22 @@ static void a_given_network_beats_all_evidence(void **state)
     assert_true(settles_at(101, LAN, OWN_GIVEN));
 }
 
+static void a_wide_network_does_not_mean_the_guests(void **state)
+{
+    assert_true(network_parse("10.0.0.0/8", &own.given_scope.network));
+    assert_true(settles_at(0, LAN, OWN_GIVEN));
+    host.count = LAN;
+    assert_null(host_best_in(&host, &own.given_scope));
+    assert_true(settles_at(1, LAN, OWN_GIVEN));
+
+    static const char *const deliberate[] = {"10.88.0.0/16", "10.88.0.1/8"};
+    for (size_t i = 0; i < 2; i++) {
+        reset(state);
+        assert_true(network_parse(deliberate[i], &own.given_scope.network));
+        assert_true(settles_at(0, DOCKER, OWN_GIVEN));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -167,6 +183,7 @@ int main(void)
         cmocka_unit_test_setup(a_lone_node_returns_to_its_default_and_stays, reset),
         cmocka_unit_test_setup(the_list_counts_once_and_only_without_a_record, reset),
         cmocka_unit_test_setup(a_given_network_beats_all_evidence, reset),
+        cmocka_unit_test_setup(a_wide_network_does_not_mean_the_guests, reset),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
