@@ -328,6 +328,7 @@ def a_network_keeps_its_address_and_takes_a_port(lab):
     a.shell("ip address add 10.1.0.50/24 dev eth0")
     assert own_address(a.restart()) == "10.1.0.51"
     for flags, wanted in ((("--bind", "10.1.0.50/24"), "10.1.0.50:7946"), (("--bind", "10.0.0.0/8", "--iface", "wlan0"), "10.1.0.51:7946"),
+                          (("--iface", "eth0", "--advertise", "10.0.0.0/8"), "10.1.0.50:7946"),
                           (("--bind", ":7001", "--advertise", "fd00::/8"), "[fd00::51]:7001")):
         a.stop()
         assert wanted in a.start_with_data(*flags).run("members")
