@@ -148,6 +148,23 @@ def a_seed_returns_to_its_lan_after_a_restart_too(lab):
     a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay(lab, restarts=True)
 
 
+def a_later_move_leaves_the_former_peer_alone(lab):
+    """The peer's address has gone to a stranger by then. The new member accepts no connection, so the node dials no other peer."""
+    a, visitor = in_both(lab, "a", 1).start(), at_home(lab, "v", 9).start("--bind", "100.64.0.9")
+    a.run("join", "100.64.0.9")
+    expect_cluster({a: "100.64.0.1", visitor: "100.64.0.9"})
+    throughout(BEYOND_PATIENCE_S, "it stays while it repeats its join", lambda: own_address(a) == "100.64.0.1")
+    visitor.stop(signal.SIGINT)
+    within("the visitor has left", lambda: list(a.members()) == ["a"])
+    visitor.start(*visitor.flags, node="stranger")
+
+    b = Machine(lab, "b", "eth0 lan 192.168.1.2/24")
+    b.drop("tcp dport 7946")
+    b.start(*join("192.168.1.1"))
+    expect_cluster({a: "192.168.1.1", b: "192.168.1.2"})
+    throughout(4, "the stranger stays alone", lambda: list(visitor.members("any")) == ["stranger"])
+
+
 def hosts_in_different_homes_move_to_their_overlay(lab):
     """Two of them even have the same address at home."""
     w = at_home(lab, "w", 9).start_witness("100.64.0.9", "-retry-join", "100.64.0.1", "-retry-interval", "2s")
@@ -385,9 +402,9 @@ SLOW = [the_recipe_for_an_overlay_works, the_wait_ends_after_a_minute, a_lossy_w
         a_private_card_is_taken_only_on_request, a_first_node_without_seeds_moves_too, a_program_follows_the_same_table,
         two_nodes_find_each_other_after_one_join,
         tasks_of_a_swarm_leave_the_ingress_network, hosts_that_only_ipv6_connects_move_there, a_scanner_at_home_confirms_nothing,
-        the_remedy_names_the_network_where_a_lan_hides_the_overlay]
+        the_remedy_names_the_network_where_a_lan_hides_the_overlay, a_later_move_leaves_the_former_peer_alone]
 WITHOUT_WITNESS = [the_recipe_for_an_overlay_works, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay,
                    a_network_keeps_its_address_and_takes_a_port, mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind,
                    the_wait_ends_after_a_minute, two_nodes_find_each_other_after_one_join, a_seed_returns_to_its_lan_after_a_restart_too,
-                   many_ipv6_addresses_cost_little]
+                   many_ipv6_addresses_cost_little, a_later_move_leaves_the_former_peer_alone]
 WITNESSED = [test for test in QUICK + SLOW if test not in WITHOUT_WITNESS]
