@@ -11,5 +11,5 @@ from lab import beside_serf, play
 
 QUICK = [*survivor.QUICK, *addresses.QUICK, *containers.QUICK, *twins.QUICK]
 SLOW = [*survivor.SLOW, *addresses.SLOW, *containers.SLOW, *twins.SLOW,
-        *map(beside_serf, [*addresses.WITNESSED, *containers.WITNESSED, *twins.WITNESSED])]
+        *map(beside_serf, [*survivor.WITNESSED, *addresses.WITNESSED, *containers.WITNESSED, *twins.WITNESSED])]
 play(QUICK, SLOW)

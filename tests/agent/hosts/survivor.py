@@ -83,6 +83,18 @@ def a_stored_mark_lets_a_survivor_serve(lab):
     assert "x-consul-knownleader: false" in consul(a, KEYS)[1].lower()
 
 
+def a_survivor_that_meets_a_member_without_a_store_serves(lab):
+    a, b = pair_with_data(lab)
+    w = Machine(lab, "w", "eth0 lan 10.0.0.3/24").start_witness("10.0.0.3", "-join", "10.0.0.1")
+    expect_cluster({a: "10.0.0.1", b: "10.0.0.2", w: "10.0.0.3"})
+    b.stop(signal.SIGKILL)
+    a.stop()
+    a.start(*a.flags, "--retry-join", "10.0.0.3")
+    for path, content in ((INSTANCES, '"web"'), (KEYS, "app/mode")):
+        within(f"it serves {path}", lambda: content in consul(a, path)[1])
+    assert "app/mode" in a.run("kv", "list", "--stale")
+
+
 def a_new_store_is_not_served(lab):
     a, b = pair_with_data(lab)
     b.stop(signal.SIGKILL)
@@ -126,6 +138,7 @@ def a_refused_agent_serves_nothing(lab):
     expect_no_stale_answers(a)
 
 
-SLOW = [a_refused_agent_serves_nothing]
+WITNESSED = [a_survivor_that_meets_a_member_without_a_store_serves]
+SLOW = [a_refused_agent_serves_nothing, *WITNESSED]
 QUICK = [a_survivor_serves_what_it_has, a_stored_mark_lets_a_survivor_serve, a_new_store_is_not_served,
          an_evicted_agent_serves_nothing_after_a_restart, data_on_trial_is_not_served]
