@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
  * A script may outlive its agent, for example because it restarts that agent. The next agent must neither run beside such a survivor nor
- * repeat its work. So each script runs inside a small shell that holds locks and notes its end:
+ * repeat its work:
  *  - Each handler has a claim: an abstract socket, which needs no file. The handler starts no script while a survivor holds it.
  *  - With a data directory, handlers.lock has notes on the events whose scripts were running when the agent ended.
  *  - A handler that has installed an item leaves a marker beside that item, until its agent has seen the result.
+ *
+ * A script whose end must be noted runs inside a small shell, which holds lock and claim. Any other script runs as under Serf, so that
+ * `exec`, $$ and $PPID keep their meaning. A stopping agent hands the claim of such a script to a keeper (script_hand_over_claim).
  */
 #ifndef HEARSAY_AGENT_HANDLERS_SURVIVORS_H
 #define HEARSAY_AGENT_HANDLERS_SURVIVORS_H

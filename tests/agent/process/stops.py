@@ -109,6 +109,16 @@ def a_handler_restarts_an_agent_without_files(stage: Stage) -> None:
     restart_for_event(stage, f"kill $pid; {UNTIL_GONE}")
 
 
+def without_files_no_shell_stands_between_agent_and_script(stage: Stage) -> None:
+    """A program may signal its parent. `timeout` makes itself the leader of a process group, unless it leads one already."""
+    ids = stage.work / "ids"
+    a = Agent(stage, "a", 1, "--event-handler", f"user=exec sh -c 'echo $PPID $$ $(cut -d\" \" -f5 /proc/$$/stat) >{ids}'").start()
+    a.run("event", "--coalesce=false", "go")
+    within("the script has run", lambda: words(ids))
+    parent, script, group = words(ids)
+    assert int(parent) == a.process.pid and script == group
+
+
 def a_handler_kills_its_agent_and_starts_it(stage: Stage) -> None:
     restart_for_event(stage, f"kill -9 $pid; {UNTIL_GONE}", "--data-dir", str(stage.work / "data"))
 
@@ -347,6 +357,7 @@ def a_program_leaves_while_a_seed_is_silent(stage: Stage) -> None:
 
 
 play([docker_stops_an_agent_with_a_long_and_an_overloaded_handler, a_handler_restarts_its_agent, a_handler_restarts_an_agent_without_files,
+      without_files_no_shell_stands_between_agent_and_script,
       a_handler_kills_its_agent_and_starts_it, a_handler_lets_its_agent_leave_and_starts_it, the_handler_of_an_item_restarts_its_agent,
       a_script_that_ends_after_it_has_asked_for_the_stop_still_counts, a_handler_leaves_through_a_client_of_serf_and_cleans_up,
       a_script_that_hangs_holds_up_only_its_own_handler_after_a_restart,
