@@ -184,17 +184,28 @@ STORY(a_steady_flood_of_writes_leaves_none_behind)
     expect_entries_within(c, ms(100), everyone, 9000);
 }
 
+static void write_beside_silent(struct story *c, nodes writer, nodes silent)
+{
+    unsigned before = (unsigned)store_of(c, writer).entries;
+    freeze(c, silent);
+    write_keys(c, writer, before, 1000);
+    expect_entries_within(c, ms(100), except(silent), before + 1000);
+
+    thaw(c, silent);
+    expect_entries_within(c, seconds(20), everyone, before + 1000);
+    advance(c, seconds(10));
+}
+
 STORY(whichever_member_is_silent_the_others_get_a_burst_at_once)
 {
-    start_store(c, 5, with_store);
-    for (unsigned silent = 2; silent <= 5; silent++) {
-        freeze(c, n(silent));
-        write_keys(c, n1, 1000 * (silent - 2), 1000);
-        expect_entries_within(c, ms(100), except(n(silent)), 1000 * (uint64_t)(silent - 1));
-
-        thaw(c, n(silent));
-        expect_entries_within(c, seconds(20), everyone, 1000 * (uint64_t)(silent - 1));
-        advance(c, seconds(10));
+    start_store(c, 3, with_store);
+    for (unsigned size = 4; size <= 5; size++) {
+        grow_to(c, size);
+        for (unsigned writer = 1; writer <= size; writer++) {
+            for (unsigned step = 1; step < size; step++) {
+                write_beside_silent(c, n(writer), n(1 + (writer - 1 + step) % size));
+            }
+        }
     }
 }
 
