@@ -209,6 +209,21 @@ STORY(whichever_member_is_silent_the_others_get_a_burst_at_once)
     }
 }
 
+STORY(a_burst_of_values_that_no_datagram_holds_arrives_at_once)
+{
+    static const uint8_t value[2000];
+    start_store(c, 5, with_store);
+    struct host *host = host_of(c, n1);
+    for (unsigned i = 0; i < 1000; i++) {
+        char key[16];
+        (void)snprintf(key, sizeof key, "key/%06u", i);
+        hearsay_err err = hearsay_put(host->node, host_now(host), bytes_of_string(key), bytes_of(value, sizeof value), 0, 1, NULL);
+        expect(c, err == HEARSAY_OK, "write %u is taken: %s", i, hearsay_err_text(err));
+    }
+    host_drain(host);
+    expect_entries_within(c, ms(100), everyone, 1000);
+}
+
 static void without_store_on_n2_and_n3(struct story *c, struct hearsay_options *o, unsigned number)
 {
     (void)c;
