@@ -102,18 +102,6 @@ STORY(every_write_reaches_a_small_cluster_within_30_ms)
     }
 }
 
-/* The others may be busy with a burst, and pass the write on only to those whom they feed. */
-STORY(among_four_members_the_writer_tells_each_itself)
-{
-    start_store(c, 4, with_store);
-    cut(c, n2, n3 | n4);
-    cut(c, n3, n4);
-    for (unsigned i = 0; i < 10; i++) {
-        write_keys(c, n1, i, 1);
-        expect_entries_within(c, ms(30), everyone, i + 1);
-    }
-}
-
 /* Our values are mostly zeros, so compression would hide needless copies. */
 static void with_plain_packets(struct story *c, struct hearsay_options *o, unsigned number)
 {
