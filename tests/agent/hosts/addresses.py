@@ -351,6 +351,13 @@ def a_network_keeps_its_address_and_takes_a_port(lab):
         assert wanted in a.start_with_data(*flags).run("members")
 
 
+def a_bound_node_never_advertises_its_other_card(lab):
+    a = Machine(lab, "a", "eth0 lan 10.0.0.5/24", "eth1 overlay 10.1.0.5/24").start("--iface", "eth1", "--advertise", "10.0.0.0/8")
+    a.shell("ip address flush dev eth1; ip address add 10.1.0.6/24 dev eth1")
+    within("it has moved", lambda: own_address(a) != "10.1.0.5")
+    assert own_address(a) == "10.1.0.6"
+
+
 def mistakes_fail_at_once_and_a_signal_ends_the_wait(lab):
     a = Machine(lab, "a", "eth0 lan 192.168.1.2/24")
     for flags, message in ((("--iface", "eht0"), "192.168.1.2/24 (eth0)"), (("--bind", "10.0.0.1"), "cannot listen"),
@@ -396,7 +403,7 @@ QUICK = [a_cable_beside_wifi_changes_nothing, without_a_record_the_cluster_remem
          hosts_in_different_homes_move_to_their_overlay,
          the_route_to_a_seed_moves_nobody, an_agent_waits_for_its_network_and_follows_it, a_network_keeps_its_address_and_takes_a_port,
          mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind, the_default_applies_without_the_flag_or_the_link,
-         many_ipv6_addresses_cost_little]
+         many_ipv6_addresses_cost_little, a_bound_node_never_advertises_its_other_card]
 SLOW = [the_recipe_for_an_overlay_works, the_wait_ends_after_a_minute, a_lossy_wan_moves_nobody, only_a_record_outlasts_a_blocked_lan,
         blocked_udp_moves_nobody, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay, a_seed_returns_to_its_lan_after_a_restart_too,
         a_private_card_is_taken_only_on_request, a_first_node_without_seeds_moves_too, a_program_follows_the_same_table,
@@ -406,5 +413,5 @@ SLOW = [the_recipe_for_an_overlay_works, the_wait_ends_after_a_minute, a_lossy_w
 WITHOUT_WITNESS = [the_recipe_for_an_overlay_works, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay,
                    a_network_keeps_its_address_and_takes_a_port, mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind,
                    the_wait_ends_after_a_minute, two_nodes_find_each_other_after_one_join, a_seed_returns_to_its_lan_after_a_restart_too,
-                   many_ipv6_addresses_cost_little, a_later_move_leaves_the_former_peer_alone]
+                   many_ipv6_addresses_cost_little, a_later_move_leaves_the_former_peer_alone, a_bound_node_never_advertises_its_other_card]
 WITNESSED = [test for test in QUICK + SLOW if test not in WITHOUT_WITNESS]
