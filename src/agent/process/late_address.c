@@ -25,9 +25,11 @@ static bool is_scope_empty(const struct host_scope *scope)
     return is_empty;
 }
 
-static bool lacks_network(const char *setting)
+/* interface: NULL = any. */
+static bool lacks_network(const char *setting, const char *interface)
 {
     struct host_scope scope = {0};
+    snprintf(scope.interface, sizeof scope.interface, "%s", interface == NULL ? "" : interface);
     return network_parse(setting, &scope.network) && is_scope_empty(&scope);
 }
 
@@ -51,10 +53,10 @@ static const char *find_late(const struct config *c)
     if (c->interface != NULL && (is_patient || if_nametoindex(c->interface) != 0) && lacks_interface(c->interface)) {
         return c->interface;
     }
-    if (lacks_network(c->bind)) {
+    if (lacks_network(c->bind, c->interface)) {
         return c->bind;
     }
-    if (lacks_network(c->advertise)) {
+    if (lacks_network(c->advertise, NULL)) {
         return c->advertise;
     }
 

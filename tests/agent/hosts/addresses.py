@@ -346,9 +346,11 @@ def a_network_keeps_its_address_and_takes_a_port(lab):
     assert own_address(a.restart()) == "10.1.0.51"
     for flags, wanted in ((("--bind", "10.1.0.50/24"), "10.1.0.50:7946"), (("--bind", "10.0.0.0/8", "--iface", "wlan0"), "10.1.0.51:7946"),
                           (("--iface", "eth0", "--advertise", "10.0.0.0/8"), "10.1.0.50:7946"),
+                          (("--iface", "docker0", "--bind", "10.64.0.0/10"), "10.88.0.1:7946"),
                           (("--bind", ":7001", "--advertise", "fd00::/8"), "[fd00::51]:7001")):
         a.stop()
         assert wanted in a.start_with_data(*flags).run("members")
+    assert not a.logged("waiting for up to")
 
 
 def a_bound_node_never_advertises_its_other_card(lab):
