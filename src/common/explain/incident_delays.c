@@ -72,11 +72,17 @@ void rule_seen_stalls(struct incidents *all, uint32_t p)
     }
 }
 
-/* The asker's slow link explains why a member that nobody suspects has not answered it. */
+static bool is_unpunctual(const struct evidence *e, uint32_t p)
+{
+    bool is_awaited = e->parties[p].status == HEARSAY_ALIVE && e->parties[p].reply == REPLY_MISSING;
+    return is_awaited || tally_of(e, p, FACTS(LATE), ANY_TIME).facts > 0;
+}
+
+/* The asker's slow link explains why a member that nobody suspects has answered it late, or not at all. */
 static void excuse_focus(struct incidents *all)
 {
     const struct evidence *e = all->evidence;
-    if (e->focus != NOBODY && e->parties[e->focus].status == HEARSAY_ALIVE && e->parties[e->focus].reply == REPLY_MISSING) {
+    if (e->focus != NOBODY && e->parties[e->focus].status == HEARSAY_ALIVE && is_unpunctual(e, e->focus)) {
         incident_add(incidents_share(all, CAUSE_SLOW_LINK), e->focus, ROLE_AFFECTED, e->now_ms);
     }
 }
@@ -86,8 +92,7 @@ static uint32_t count_unpunctual(const struct evidence *e)
 {
     uint32_t count = 0;
     for (uint32_t p = 0; p < e->party_count; p++) {
-        bool is_awaited = e->parties[p].status == HEARSAY_ALIVE && e->parties[p].reply == REPLY_MISSING;
-        count += is_awaited || tally_of(e, p, FACTS(LATE), ANY_TIME).facts > 0;
+        count += is_unpunctual(e, p);
     }
     return count;
 }
@@ -97,6 +102,7 @@ void find_slow_links(struct incidents *all)
 {
     const struct evidence *e = all->evidence;
     bool is_pair = count_unpunctual(e) == 1, is_asker_a_member = party_is_listed(&e->parties[e->asker]);
+    bool is_asker_blamed = false;
     for (uint32_t p = 0; p < e->party_count; p++) {
         const struct fact *late = tally_of(e, p, FACTS(LATE), ANY_TIME).newest;
         if (late == NULL || late->count < EVIDENCE_LATE_MS || !party_is_unexplained(all, p)) {
@@ -114,7 +120,11 @@ void find_slow_links(struct incidents *all)
         } else if (is_own) {
             incident_prove(incident,
                            "No other member answers it in time either. If a ping to its gateway is quick, their links are the slow ones.");
-            excuse_focus(all);
+            is_asker_blamed = true;
         }
+    }
+
+    if (is_asker_blamed) {
+        excuse_focus(all);
     }
 }
