@@ -10,6 +10,7 @@
 
 #include "agent/base/disk.h"
 #include "agent/storage/book.h"
+#include "agent/storage/persist.h"
 #include "agent/storage/snapshot.h"
 
 #include <hearsay/hearsay_uv.h>
@@ -406,6 +407,21 @@ static int remove_folder(void **state)
     return rmdir(folder);
 }
 
+static void a_leave_reaches_the_book_as_soon_as_the_snapshot(void **state)
+{
+    static struct agent agent;
+    struct persist p = {.agent = &agent, .is_kept = true, .snapshot.fd = -1};
+    (void)state;
+    places_set(&p.places, "n2", &(struct hearsay_address){.size = 4}, true, 1);
+    persist_forget(&p, "n2");
+
+    struct task *first = agent.tasks, *second = first->next;
+    assert_int_equal(first->due_ms, second->due_ms);
+    free(first);
+    free(second);
+    places_deinit(&p.places);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -421,6 +437,7 @@ int main(void)
         cmocka_unit_test(what_did_not_fit_on_a_full_disk_is_written_when_there_is_room),
         cmocka_unit_test(a_deleted_file_is_written_anew),
         cmocka_unit_test(the_book_remembers_those_seen_lately),
+        cmocka_unit_test(a_leave_reaches_the_book_as_soon_as_the_snapshot),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }
