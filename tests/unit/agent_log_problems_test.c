@@ -217,7 +217,7 @@ static void assert_survey_has(const char *part)
 {
     struct text json = {0};
     struct listing rows = {0};
-    survey_list(&world.nodes[0].agent, bytes_of_string("{}"), true, SURVEY_WITH_NOTES, &rows, &json);
+    survey_list(&world.nodes[0].agent, bytes_of_string("{}"), true, SURVEY_WITH_NOTES, SURVEY_NEWEST, &rows, &json);
     while (!listing_write(&world.nodes[0].agent, &rows, &json)) {
     }
     listing_deinit(&rows);

@@ -96,12 +96,28 @@ static void an_agent_that_stops_ends_its_queries_at_once(void **state)
     expect_output("this agent is stopping");
 }
 
+static void a_reader_does_not_wait_for_the_round_of_the_next(void **state)
+{
+    (void)state;
+    send_request("problems", FIELDS(field_bool("Fresh", true)));
+    expect_output("\"asking\":true");
+    small_world_pass(&world, 10000);
+
+    small_world_add(&world, "n3", 3, "", &(struct hearsay_key){.size = 16}, true)->place.port = 1; /* n2 has failed by now */
+    survey_want(agent, 0);
+    send_request("problems", FIELDS(field_bool("Fresh", false)));
+    expect_output("\"asking\":false");
+    send_request("problems", FIELDS(field_bool("Fresh", false)));
+    expect_output("\"asking\":true");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_its_end_ends_a_key_command, start, tear_down),
         cmocka_unit_test_setup_teardown(only_its_end_ends_a_fetch, start, tear_down),
         cmocka_unit_test_setup_teardown(an_agent_that_stops_ends_its_queries_at_once, start, tear_down),
+        cmocka_unit_test_setup_teardown(a_reader_does_not_wait_for_the_round_of_the_next, start, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,6 +27,7 @@ struct knock {
     int fd;                                    /* -1 = none; it stays open after a mute process */
     uint32_t doubtful_ms;                      /* a round trip that a second one must confirm; 0 = none */
     uint64_t began_at, connected_at, until_at; /* on the node's clock */
+    uint32_t round;                            /* the survey's round that began it */
     /* The last result. */
     enum fact_kind outcome; /* FACT_OTHER = none */
     uint64_t ended_at;
@@ -39,12 +40,14 @@ struct knocks {
     struct agent *agent;
     struct knock at[KNOCKS_MAX];
     size_t count;
+    uint32_t round;    /* the survey's newest */
     uint32_t punctual; /* members that answered the last round in time */
 };
 
 /* Knocks, unless that is under way. AGENT_CHANGED follows when all knocks are over. */
 void knocks_begin(struct knocks *k, const char *name, const struct hearsay_address *address, enum knock_aim aim);
-bool knocks_are_waiting(const struct knocks *k);
+/* Only the knocks of this round and of earlier ones count. */
+bool knocks_are_waiting(const struct knocks *k, uint32_t round);
 /* Forgets the delays that earlier knocks have measured before this time. */
 void knocks_forget_delays(struct knocks *k, uint64_t before);
 /* Adds the last results as facts. */

@@ -12,15 +12,20 @@
 
 #define SURVEY_EVERY_MS 5000 /* for those who keep looking */
 
-/* Begins a round unless the last one is younger than age_ms. */
-void survey_want(struct agent *agent, uint64_t age_ms);
+#define SURVEY_NEWEST 0 /* in place of a round's number */
+
+/* Begins a round unless the last one is younger than age_ms. Returns the number of the newest round. */
+uint32_t survey_want(struct agent *agent, uint64_t age_ms);
+/* Is this round still under way? Later ones do not count, so that readers do not wait for each other. */
+bool survey_is_in_round(const struct agent *agent, uint32_t round);
 bool survey_is_asking(const struct agent *agent);
 
 /* The status command of 0.5.0 takes each incident for a fault, so it gets no notes. */
 enum survey_notes { SURVEY_WITHOUT_NOTES, SURVEY_WITH_NOTES };
-/* Begins the JSON of GET /v1/problems?all: our own document of problems, and what the others said last. */
-void survey_list(struct agent *agent, struct hearsay_bytes own, bool is_ready, enum survey_notes notes, struct listing *rows,
-                 struct text *out);
+/* Begins the JSON of GET /v1/problems?all: our own document of problems, and what the others said last. round is the one that
+ * the reader waits for. */
+void survey_list(struct agent *agent, struct hearsay_bytes own, bool is_ready, enum survey_notes notes, uint32_t round,
+                 struct listing *rows, struct text *out);
 
 enum survey_scope { SURVEY_OWN, SURVEY_ALL };
 struct survey_verdict {

@@ -63,7 +63,7 @@ static void list_problems(struct session *session, struct session_list *members)
 {
     struct session_list *list = session_list(session, members->seq, answer);
     list->rows = (struct listing){.context = text_take(&members->body), .count = members->rows.count};
-    health_survey(session->agent, SURVEY_WITH_NOTES, &list->rows, &list->body);
+    health_survey(session->agent, SURVEY_WITH_NOTES, SURVEY_NEWEST, &list->rows, &list->body);
 }
 
 void overview_answer(struct session *session, uint64_t seq)
