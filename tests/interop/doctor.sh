@@ -98,6 +98,11 @@ finds down "^problem +h3 does not answer at $net.3:7946" "$net.1"
 ours h9 3 --join "$net.1"
 within "h9 is met" sees 1 h9 alive
 notes address-reused "^note +h3 should be at $net.3:7946, but h9 answers there" "$net.1"
+is_told_once() {
+    "$HEARSAY" doctor --timeout 1000 "$net.1" >"$work/out" 2>&1
+    grep -q "h3 has failed, and its address" "$work/out" && ! grep -q "h3 should be at" "$work/out"
+}
+within "the incident stands for the note" is_told_once
 
 expect 0 '"seconds"' --format json "$net.1"
 [ "$(serf members -rpc-addr="$net.1:7373" | wc -l)" -eq 4 ] || fail "somebody learned of the doctor"
