@@ -133,6 +133,17 @@ static void who_answers_us_but_is_dead_to_all_is_buried_alive(void **state)
     expect_kinds("views buried-alive");
 }
 
+static void who_is_buried_at_a_former_address_is_told_so(void **state)
+{
+    (void)state;
+    PICTURE("AAF", "AAF", "AAA");
+    struct hearsay_address former = address_number(9);
+    c.observations[0].claims[2].address = c.observations[1].claims[2].address = census_address(&c, &former);
+    judge();
+    assert_non_null(strstr(f.at[1].next, "forgotten the old one"));
+    expect_kinds("views buried-alive");
+}
+
 static void who_is_dead_to_some_only_is_lost_one_way(void **state)
 {
     (void)state;
@@ -707,6 +718,7 @@ int main(void)
         cmocka_unit_test(halves_that_hold_each_other_dead_are_a_split_brain),
         cmocka_unit_test(parts_that_do_not_know_each_other_are_fragments),
         cmocka_unit_test(who_answers_us_but_is_dead_to_all_is_buried_alive),
+        cmocka_unit_test(who_is_buried_at_a_former_address_is_told_so),
         cmocka_unit_test(who_is_dead_to_some_only_is_lost_one_way),
         cmocka_unit_test(the_dead_whom_some_still_believe_are_told),
         cmocka_unit_test(who_is_dead_to_all_is_down),

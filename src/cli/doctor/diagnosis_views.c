@@ -74,16 +74,38 @@ static bool is_reached(const struct census *c, uint32_t subject)
            (c->looks[look].inspection.acks > 0 || c->observations[look].is_seen);
 }
 
+/* memberlist refuses a new address for a name until it has forgotten the old one. */
+static void show_former_address(struct finding *one, const struct census *c, uint32_t s)
+{
+    uint32_t look = c->subjects[s].look;
+    struct claim own = census_claim(c, look, s);
+    for (uint32_t i = 0; i < c->view_count && claim_is_up(own); i++) {
+        struct claim claim = census_claim(c, i, s);
+        bool is_elsewhere = claim.status == HEARSAY_FAILED && c->addresses[claim.address].size > 0 && claim.address != own.address;
+        if (is_elsewhere && census_observes(c, i)) {
+            char former[64];
+            hearsay_address_text(&c->addresses[claim.address], former, sizeof former);
+            finding_show(one, "%s lists it at %s, which it does not advertise now", census_name(c, i), former);
+            free(one->next);
+            one->next = must(strdup("The others may refuse its new address until they have forgotten the old one. Run doctor again in "
+                                    "three minutes. If this stays, check that no other node has its name, and that they reach it."));
+            return;
+        }
+    }
+}
+
 /* Verdicts about one member that differ from each other or from what we saw. */
 static void compare_verdicts(const struct census *c, const struct poll *p, uint32_t s, struct findings *f)
 {
     const char *name = c->subjects[s].name;
     bool is_here = is_reached(c, s);
     if (is_here && p->failed_count > 0) {
-        show_sides(findings_observe(f, FINDING_PROBLEM, p->up_count > 0 ? "one-way" : "buried-alive",
-                                    "%s answers, but %u of %u members consider it failed%s", name, p->failed_count + p->unknown_count,
-                                    p->observers, p->unknown_count > 0 ? " or have forgotten it" : ""),
-                   c, p);
+        struct finding *one =
+            findings_observe(f, FINDING_PROBLEM, p->up_count > 0 ? "one-way" : "buried-alive",
+                             "%s answers, but %u of %u members consider it failed%s", name, p->failed_count + p->unknown_count,
+                             p->observers, p->unknown_count > 0 ? " or have forgotten it" : "");
+        show_sides(one, c, p);
+        show_former_address(one, c, s);
     } else if (!is_here && p->up_count > 0 && p->failed_count > 0) {
         show_sides(findings_observe(f, FINDING_PROBLEM, "still-believed", "%s is failed for %u of %u members and alive for the others",
                                     name, p->failed_count, p->observers),
