@@ -13,26 +13,45 @@
 #define FORGET_TAG "hearsay_forget_s"
 #define FORGET_DIGITS 9
 
-static void retire_former_name(void *part)
+/* Returns whether the name has left. One that leaves here counts at the next look, when the others have heard of it. */
+static bool retire(struct agent *agent, const char *former)
+{
+    struct hearsay_member member;
+    if (!hearsay_find_member(agent->node, former, &member)) {
+        return false;
+    }
+
+    if (member.status == HEARSAY_FAILED && hearsay_uv_force_leave(agent->uv, former, false) == HEARSAY_OK) {
+        log_put(LOG_INFO, "agent: %s used this data directory before and has failed, so it now counts as left", former);
+    }
+    return member.status == HEARSAY_LEFT;
+}
+
+static void retire_former_names(void *part)
 {
     struct turnover *turnover = part;
     struct agent *agent = turnover->agent;
-    const char *former = seek_former_node(agent->uv);
-    struct hearsay_member member;
+    struct used_names *names = turnover->names;
+    size_t count = names->count;
     if (agent->state != AGENT_IS_RUNNING) {
         return;
     }
 
-    bool has_joined = hearsay_get_state(agent->node) == HEARSAY_STATE_MEMBER;
-    bool has_failed = hearsay_find_member(agent->node, former, &member) && member.status == HEARSAY_FAILED;
-    if (has_joined && has_failed && hearsay_uv_force_leave(agent->uv, former, false) == HEARSAY_OK) {
-        log_put(LOG_INFO, "agent: %s used this data directory before and has failed, so it now counts as left", former);
-        return;
+    if (hearsay_get_state(agent->node) == HEARSAY_STATE_MEMBER) {
+        turnover->looks_left--;
+        for (size_t i = count; i-- > 0;) {
+            if (strcmp(names->at[i], agent->name) != 0 && (retire(agent, names->at[i]) || turnover->looks_left == 0)) {
+                used_names_remove(names, i);
+            }
+        }
     }
 
-    turnover->looks_left -= has_joined;
-    if (turnover->looks_left > 0) {
-        agent_later(agent, LOOK_EVERY_MS, retire_former_name, turnover);
+    if (names->count < count) {
+        used_names_save(names, agent);
+    }
+    bool has_former = names->count > 1 || (names->count == 1 && strcmp(names->at[0], agent->name) != 0);
+    if (has_former) {
+        agent_later(agent, LOOK_EVERY_MS, retire_former_names, turnover);
     }
 }
 
@@ -80,12 +99,15 @@ static void on_update(void *turnover, const struct hearsay_event *event)
     }
 }
 
-void turnover_open(struct turnover *turnover, struct agent *agent)
+void turnover_open(struct turnover *turnover, struct agent *agent, struct used_names *names)
 {
-    *turnover = (struct turnover){.agent = agent, .looks_left = LOOKS};
-    if (seek_former_node(agent->uv)[0] != '\0') {
-        retire_former_name(turnover);
+    *turnover = (struct turnover){.agent = agent, .names = names, .looks_left = LOOKS};
+    bool is_changed = used_names_add(names, seek_former_node(agent->uv)); /* earlier releases keep no list */
+    is_changed |= used_names_add(names, agent->name);
+    if (is_changed) {
+        used_names_save(names, agent);
     }
+    retire_former_names(turnover);
 
     warn_of_tag(turnover);
     agent_listen(agent, EVENT(HEARSAY_MEMBER_UPDATE), on_update, turnover);

@@ -6,8 +6,8 @@ import re
 import shutil
 import signal
 
-from addresses import join, lan_witness, recipe
-from lab import Machine, expect_cluster, throughout, within
+from addresses import SAMPLES, join, lan_witness, recipe
+from lab import Machine, expect_cluster, expect_no_departure, throughout, unseen_by, within
 
 
 def with_service(lab):
@@ -41,6 +41,65 @@ def recreated_containers_leave_no_trace(lab):
         within("nobody is failed", lambda: set(machine.members()) == {"w", "a2", "b2"} and not machine.members("failed"))
     within("no instance is dead", lambda: "2 of 2" in a.run("service", "list"))
     within("there is no problem", lambda: a.ask("status").returncode == 0)
+
+
+def names_on_disk(machine):
+    return (machine.data / "names").read_text().split()
+
+
+def a_container_that_is_recreated_again_and_again_leaves_no_trace(lab):
+    """a2 joins and ends before a has failed. a3 reaches nobody, and a4 cannot open its port."""
+    w = lan_witness(lab)
+    a, b = (Machine(lab, name, f"eth0 lan 192.168.1.{i}/24") for name, i in (("a", 2), ("b", 3)))
+    flags = a.start_with_data(*join("192.168.1.1"), *with_service(lab)).flags
+    b.start("--store", *join("192.168.1.1"))
+    expect_cluster({w: "192.168.1.1", a: "192.168.1.2", b: "192.168.1.3"})
+    within("its service is known", lambda: "_service/a/" in b.ask("kv", "list").stdout)
+
+    with unseen_by(w, b):
+        a.stop()
+        a.start(*flags, node="a2")
+    within("a2 has joined", lambda: "a2" in w.members() and "a2" in b.members())
+    a.stop()
+    a.drop("iifname eth0")
+    a.start(*flags, node="a3")
+    await_name_on_disk(a, "a3")
+    a.stop()
+    assert a.launch(*flags, "--rpc-addr", "127.0.0.1:7946", node="a4").process.wait() == 1
+    a.mend()
+    a.start(*flags, node="a5")
+
+    for machine in (w, a, b):
+        within("nobody is failed", lambda: set(machine.members()) == {"w", "a5", "b"} and not machine.members("failed"))
+    within("no instance is dead", lambda: "1 of 1" in b.run("service", "list"))
+
+
+def stored_names_are_bounded_and_spare_the_living(lab):
+    """The sample names a and w. Damage follows it: b stands only in broken lines."""
+    w = lan_witness(lab)
+    a, b, c = (Machine(lab, name, f"eth0 lan 192.168.1.{i}/24").start(*join("192.168.1.1")) for i, name in enumerate("abc", 2))
+    expect_cluster({w: "192.168.1.1", a: "192.168.1.2", b: "192.168.1.3", c: "192.168.1.4"})
+    for machine in (a, b):
+        machine.stop()
+    within("both have failed", lambda: all(set(machine.members("failed")) == {"a", "b"} for machine in (w, c)))
+
+    a.data.mkdir()
+    crash_loop = "".join(f"x{i}\n" for i in range(100)).encode()
+    (a.data / "names").write_bytes((SAMPLES / "names").read_bytes() + crash_loop + b"\n" + b"y" * 999 + b"\nb\0\nb")
+    a.start_with_data(*join("192.168.1.4"), node="a2")
+    within("a has left", lambda: "a" in w.members("left") and "a" not in names_on_disk(a))
+    assert names_on_disk(a) == ["w", *(f"x{i}" for i in (*range(6), *range(93, 100))), "a2"]
+    assert "w" in a.members() and "b" in w.members("failed") and a.logged("now counts as left") == 1
+
+
+def former_names_are_dropped_after_two_minutes(lab):
+    w, a = lan_witness(lab), Machine(lab, "a", "eth0 lan 192.168.1.2/24")
+    a.data.mkdir()
+    shutil.copy(SAMPLES / "names", a.data)
+    a.start_with_data(*join("192.168.1.1"))
+    throughout(60, "it keeps the name", lambda: names_on_disk(a) == ["a", "w"])
+    within("only its own is left", lambda: names_on_disk(a) == ["a"])
+    expect_no_departure(w, a)
 
 
 def the_recipe_for_compose_works(lab):
@@ -138,6 +197,9 @@ def tagged_halves_meet_again_through_their_seeds(lab):
     expect_cluster({a: "192.168.1.2", b: "192.168.1.3"})
 
 
-QUICK = [a_tagged_member_is_forgotten_soon, recreated_containers_leave_no_trace, the_tag_without_repeated_seeds_gets_a_warning]
-SLOW = [tagged_halves_meet_again_through_their_seeds, the_recipe_for_compose_works, the_original_of_a_clone_keeps_its_place]
-WITNESSED = [a_tagged_member_is_forgotten_soon, recreated_containers_leave_no_trace, the_original_of_a_clone_keeps_its_place]
+QUICK = [a_tagged_member_is_forgotten_soon, recreated_containers_leave_no_trace, the_tag_without_repeated_seeds_gets_a_warning,
+         a_container_that_is_recreated_again_and_again_leaves_no_trace, stored_names_are_bounded_and_spare_the_living]
+SLOW = [tagged_halves_meet_again_through_their_seeds, the_recipe_for_compose_works, the_original_of_a_clone_keeps_its_place,
+        former_names_are_dropped_after_two_minutes]
+WITNESSED = [a_tagged_member_is_forgotten_soon, recreated_containers_leave_no_trace, the_original_of_a_clone_keeps_its_place,
+             a_container_that_is_recreated_again_and_again_leaves_no_trace]
