@@ -185,16 +185,22 @@ def a_tagged_member_is_forgotten_soon(lab):
 
 
 def tagged_halves_meet_again_through_their_seeds(lab):
+    """The seed has the tag too, or b would remember it."""
+    w = lan_witness(lab, "-tag", "hearsay_forget_s=2")
     a, b = (Machine(lab, name, f"eth0 lan 192.168.1.{i}/24") for name, i in (("a", 2), ("b", 3)))
     for machine in (a, b):
-        machine.start("--tag", "hearsay_forget_s=2", *join("192.168.1.2"))
-    expect_cluster({a: "192.168.1.2", b: "192.168.1.3"})
-    for machine in (a, b):
-        machine.drop("iifname eth0")
-    within("they have forgotten each other", lambda: all(len(machine.members("any")) == 1 for machine in (a, b)))
-    for machine in (a, b):
+        machine.start("--tag", "hearsay_forget_s=2", *join("192.168.1.1"))
+    everybody = {w: "192.168.1.1", a: "192.168.1.2", b: "192.168.1.3"}
+    expect_cluster(everybody)
+
+    for machine in (w, a):
+        machine.drop("ip saddr 192.168.1.3")
+    b.drop("iifname eth0")
+    within("they have forgotten each other", lambda: "b" not in a.members("any") and set(b.members("any")) == {"b"})
+    within("only Serf remembers b", lambda: "b" in w.members("failed") if lab.has_serf else "b" not in w.members("any"))
+    for machine in everybody:
         machine.mend()
-    expect_cluster({a: "192.168.1.2", b: "192.168.1.3"})
+    expect_cluster(everybody)
 
 
 QUICK = [a_tagged_member_is_forgotten_soon, recreated_containers_leave_no_trace, the_tag_without_repeated_seeds_gets_a_warning,
@@ -202,4 +208,4 @@ QUICK = [a_tagged_member_is_forgotten_soon, recreated_containers_leave_no_trace,
 SLOW = [tagged_halves_meet_again_through_their_seeds, the_recipe_for_compose_works, the_original_of_a_clone_keeps_its_place,
         former_names_are_dropped_after_two_minutes]
 WITNESSED = [a_tagged_member_is_forgotten_soon, recreated_containers_leave_no_trace, the_original_of_a_clone_keeps_its_place,
-             a_container_that_is_recreated_again_and_again_leaves_no_trace]
+             a_container_that_is_recreated_again_and_again_leaves_no_trace, tagged_halves_meet_again_through_their_seeds]
