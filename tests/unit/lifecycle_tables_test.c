@@ -368,6 +368,18 @@ static void a_node_joins_its_own_cluster_and_outside_a_trial_any_other(void **st
     }
 }
 
+/* A host that has moved must find out that a seed belongs to another cluster, even if that cluster has no data yet. */
+static void every_answer_names_the_cluster_with_or_without_data(void **state)
+{
+    (void)state;
+    for (unsigned cell = 0; cell < HEARINGS; cell++) {
+        struct hearing h = hearing_at(cell);
+        struct message_push_pull_header answer = {0};
+        belonging_sign(&h.ours, &answer, false);
+        MUST(answer.cluster == OUR_ID);
+    }
+}
+
 static void a_node_on_trial_never_joins_another_id_and_objects_to_nothing_else(void **state)
 {
     (void)state;
@@ -512,6 +524,7 @@ int main(void)
         cmocka_unit_test(another_cluster_gets_no_ack_that_keeps_its_lost_member_alive),
         cmocka_unit_test(a_node_on_trial_answers_every_ping_until_it_is_refused),
         cmocka_unit_test(a_node_joins_its_own_cluster_and_outside_a_trial_any_other),
+        cmocka_unit_test(every_answer_names_the_cluster_with_or_without_data),
         cmocka_unit_test(a_node_on_trial_never_joins_another_id_and_objects_to_nothing_else),
         cmocka_unit_test(the_snapshot_refuses_a_node_only_if_it_has_no_seeds),
         cmocka_unit_test(a_node_waits_for_its_own_id_after_an_objection_and_while_seeds_may_answer),
