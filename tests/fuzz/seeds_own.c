@@ -299,6 +299,7 @@ void seeds_own(void)
     }
     texts("snapshot", 0, snapshots);
     texts("snapshot", 1, snapshots);
+    texts("names", -1, snapshots);
     texts("keyring", -1, keyrings);
     texts("config", -1, configurations);
     texts("document", -1, configurations);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See used_names.h.
+ * Reads and writes the names that a data directory has had, so that a recreated container can retire all its predecessors.
  */
 #include "agent/storage/used_names.h"
 
@@ -37,17 +37,8 @@ bool used_names_add(struct used_names *names, const char *name)
     return true;
 }
 
-void used_names_read(struct used_names *names, const char *data_dir)
+void used_names_parse(struct used_names *names, char *content, size_t length)
 {
-    char error[400];
-    size_t length;
-    char *path = text_format(USED_NAMES_PATH, data_dir);
-    char *content = file_read(path, USED_NAMES_BYTES_MAX, &length, error, sizeof error);
-    free(path);
-    if (content == NULL) {
-        return;
-    }
-
     /* A line without its end or with a NUL may look like the name of another member. */
     for (char *line = content, *end; (end = memchr(line, '\n', length - (size_t)(line - content))) != NULL; line = end + 1) {
         *end = '\0';
@@ -55,7 +46,20 @@ void used_names_read(struct used_names *names, const char *data_dir)
             (void)used_names_add(names, line);
         }
     }
+}
+
+void used_names_read(struct used_names *names, const char *data_dir)
+{
+    char error[400];
+    size_t length;
+    char *path = text_format(USED_NAMES_PATH, data_dir);
+    char *content = file_read(path, USED_NAMES_BYTES_MAX, &length, error, sizeof error);
+    if (content != NULL) {
+        used_names_parse(names, content, length);
+    }
+
     free(content);
+    free(path);
 }
 
 void used_names_save(const struct used_names *names, struct agent *agent)

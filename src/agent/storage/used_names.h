@@ -15,6 +15,8 @@ struct used_names {
     char at[USED_NAMES_MAX][HEARSAY_NAME_MAX + 1];
 };
 
+/* Adds the names of a file's content, which it overwrites. */
+void used_names_parse(struct used_names *names, char *content, size_t length);
 /* Adds the names of the file. It waits for the disk, and skips what it cannot read. */
 void used_names_read(struct used_names *names, const char *data_dir);
 /* Returns false if the list has the name already, or if no line can hold it. */
