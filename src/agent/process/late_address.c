@@ -50,10 +50,11 @@ static bool lacks_address(const char *setting)
 static const char *find_late(const struct config *c)
 {
     bool is_patient = c->retry_join.count > 0;
-    if (c->interface != NULL && (is_patient || if_nametoindex(c->interface) != 0) && lacks_interface(c->interface)) {
-        return c->interface;
+    const char *interface = c->interface != NULL && (is_patient || if_nametoindex(c->interface) != 0) ? c->interface : NULL;
+    if (interface != NULL && lacks_interface(interface)) {
+        return interface;
     }
-    if (lacks_network(c->bind, c->interface)) {
+    if (lacks_network(c->bind, interface)) {
         return c->bind;
     }
     if (lacks_network(c->advertise, NULL)) {

@@ -363,6 +363,7 @@ def a_bound_node_never_advertises_its_other_card(lab):
 def mistakes_fail_at_once_and_a_signal_ends_the_wait(lab):
     a = Machine(lab, "a", "eth0 lan 192.168.1.2/24")
     for flags, message in ((("--iface", "eht0"), "192.168.1.2/24 (eth0)"), (("--bind", "10.0.0.1"), "cannot listen"),
+                           (("--iface", "eht0", "--bind", "192.168.0.0/16"), "192.168.1.2/24 (eth0)"),
                            (("--bind", "10.0.0.0/33"), "write a network as"), (("--advertise", "10.0.0/8"), "write a network as")):
         failed = a.call(PROGRAM, "agent", *flags)
         assert failed.returncode == 1 and message in failed.stdout + failed.stderr and "waiting" not in failed.stdout, failed
