@@ -20,6 +20,7 @@ static inline double root(double x)
     memcpy(&bits, &x, sizeof bits);
     bits = (bits >> 1) + (UINT64_C(1023) << 51);
     memcpy(&y, &bits, sizeof y); /* within 7 % but for numbers next to 0, which take a few steps more */
+#pragma GCC unroll 6
     for (int i = 0; i < 6; i++) {
         y = 0.5 * (y + x / y);
     }

@@ -66,24 +66,22 @@ void coordinates_deinit(struct coordinates *c, const struct hearsay_allocator *m
 static double magnitude(const double v[DIMENSIONS])
 {
     double sum = 0;
+#pragma GCC unroll 8
     for (int i = 0; i < DIMENSIONS; i++) {
         sum += v[i] * v[i];
     }
     return root(sum);
 }
 
-static bool is_finite(double x)
-{
-    return x - x == 0; /* neither an infinity nor no number */
-}
-
+/* Are all numbers finite? Only then is each product 0, so one comparison is enough. */
 static bool is_valid(const struct hearsay_coordinate *c)
 {
-    bool is_fine = is_finite(c->error) && is_finite(c->height) && is_finite(c->adjustment);
+    double sum = 0 * c->error + 0 * c->height + 0 * c->adjustment;
+#pragma GCC unroll 8
     for (int i = 0; i < DIMENSIONS; i++) {
-        is_fine = is_fine && is_finite(c->vec[i]);
+        sum += 0 * c->vec[i];
     }
-    return is_fine;
+    return sum == 0;
 }
 
 static double raw_distance(const struct hearsay_coordinate *a, const struct hearsay_coordinate *b)
