@@ -70,6 +70,17 @@ static const char *find_late(const struct config *c)
     return NULL;
 }
 
+/* Another card may have an address in the network of --bind. The line then names the card that lacks one. */
+static void log_wait(const struct config *c, const char *late)
+{
+    if (late == c->bind && c->interface != NULL && lacks_network(late, c->interface) && !lacks_network(late, NULL)) {
+        log_put(LOG_WARN, "agent: interface \"%s\" has no address in %s yet, but another one has; waiting for up to %d s", c->interface,
+                late, WAIT_S);
+    } else {
+        log_put(LOG_WARN, "agent: this machine has no address for %s yet; waiting for up to %d s", late, WAIT_S);
+    }
+}
+
 bool late_address_await(const struct config *config)
 {
     const char *late = find_late(config);
@@ -83,7 +94,7 @@ bool late_address_await(const struct config *config)
     sigaddset(&stops, SIGTERM);
     signal(SIGHUP, SIG_IGN); /* it would end the process before the loop takes it */
     pthread_sigmask(SIG_BLOCK, &stops, &before);
-    log_put(LOG_WARN, "agent: this machine has no address for %s yet; waiting for up to %d s", late, WAIT_S);
+    log_wait(config, late);
 
     bool is_stopped = false;
     for (uint64_t end = uv_hrtime() + WAIT_S * UINT64_C(1000000000); late != NULL && !is_stopped && uv_hrtime() < end;) {

@@ -377,6 +377,13 @@ def mistakes_fail_at_once_and_a_signal_ends_the_wait(lab):
     assert a.logged("waiting for up to") == 1
 
 
+def the_wait_names_the_card_that_lacks_the_network(lab):
+    a = Machine(lab, "a", "eth0 lan 192.168.1.2/24", "eth1 overlay 10.1.0.5/24").launch("--iface", "eth0", "--bind", "10.0.0.0/8")
+    within("it names the card", lambda: a.logged('interface "eth0" has no address in 10.0.0.0/8 yet'))
+    a.shell("ip address add 10.2.0.2/24 dev eth0")
+    assert own_address(a.await_start()) == "10.2.0.2"
+
+
 def the_wait_ends_after_a_minute(lab):
     began = time.monotonic()
     a = Machine(lab, "a", "eth0 lan 192.168.1.2/24").launch("--advertise", "100.64.0.0/10")
@@ -406,7 +413,7 @@ QUICK = [a_cable_beside_wifi_changes_nothing, without_a_record_the_cluster_remem
          hosts_in_different_homes_move_to_their_overlay,
          the_route_to_a_seed_moves_nobody, an_agent_waits_for_its_network_and_follows_it, a_network_keeps_its_address_and_takes_a_port,
          mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind, the_default_applies_without_the_flag_or_the_link,
-         many_ipv6_addresses_cost_little, a_bound_node_never_advertises_its_other_card]
+         many_ipv6_addresses_cost_little, a_bound_node_never_advertises_its_other_card, the_wait_names_the_card_that_lacks_the_network]
 SLOW = [the_recipe_for_an_overlay_works, the_wait_ends_after_a_minute, a_lossy_wan_moves_nobody, only_a_record_outlasts_a_blocked_lan,
         blocked_udp_moves_nobody, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay, a_seed_returns_to_its_lan_after_a_restart_too,
         a_private_card_is_taken_only_on_request, a_first_node_without_seeds_moves_too, a_program_follows_the_same_table,
@@ -416,5 +423,6 @@ SLOW = [the_recipe_for_an_overlay_works, the_wait_ends_after_a_minute, a_lossy_w
 WITHOUT_WITNESS = [the_recipe_for_an_overlay_works, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay,
                    a_network_keeps_its_address_and_takes_a_port, mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind,
                    the_wait_ends_after_a_minute, two_nodes_find_each_other_after_one_join, a_seed_returns_to_its_lan_after_a_restart_too,
-                   many_ipv6_addresses_cost_little, a_later_move_leaves_the_former_peer_alone, a_bound_node_never_advertises_its_other_card]
+                   many_ipv6_addresses_cost_little, a_later_move_leaves_the_former_peer_alone, a_bound_node_never_advertises_its_other_card,
+                   the_wait_names_the_card_that_lacks_the_network]
 WITNESSED = [test for test in QUICK + SLOW if test not in WITHOUT_WITNESS]
