@@ -15,6 +15,13 @@ from layout import REPLICAS, Layout, Message, Names, Refused, listed
 PATIENCE_S = 10  # for a node that is still starting, or busy
 
 
+def read_layout(path: pathlib.Path) -> Layout:
+    try:
+        return Layout.load(json.loads(path.read_bytes())) if path.exists() else Layout()
+    except (ValueError, KeyError, TypeError):
+        raise Refused(f"{path} holds no layout; restore it from the table `layout` in a node's database") from None
+
+
 class Operator:
     def __init__(self, path: pathlib.Path, ask: Callable[[Message], Message]) -> None:
         self.path, self.ask = path, ask
@@ -23,7 +30,7 @@ class Operator:
             fcntl.flock(self.lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             raise Refused(f"another command uses {path}; wait for it, or interrupt it") from None
-        self.layout = Layout.load(json.loads(path.read_text())) if path.exists() else Layout()
+        self.layout = read_layout(path)
 
     def decide(self, layout: Layout) -> None:
         with open(f"{self.path}.new", "w") as file:
