@@ -22,7 +22,7 @@ enum survivor_fate {
     FATE_MISSED  /* it did not reach its end, and may have asked for the stop: another run could restart the agent for ever */
 };
 
-/* May the handler start a script? Not while a survivor runs, for at most the time limit of scripts. */
+/* May the handler start a script? Not while a survivor runs, until the time limit of scripts has passed since the agent's start. */
 bool survivors_claim(struct handler *r);
 void survivors_drop_claim(struct handler *r);
 /* Writes the command that runs the handler's script for e. Returns the lock that it must inherit, or 0. */

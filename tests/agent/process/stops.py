@@ -9,6 +9,7 @@ import signal
 import socket
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 sys.path.insert(1, f"{sys.path[0]}/..")
@@ -103,6 +104,19 @@ UNTIL_GONE = 'while grep -q "^State:.[^Z]" /proc/$pid/status; do sleep .1; done 
 
 def a_handler_restarts_its_agent(stage: Stage) -> None:
     restart_for_event(stage, f"kill $pid; {UNTIL_GONE}", "--data-dir", str(stage.work / "data"))
+
+
+def the_wait_for_a_survivor_counts_from_the_start(stage: Stage) -> None:
+    a = restart_by_handler(stage, "user", f"kill $pid; {UNTIL_GONE}", "--handler-timeout", "6s")
+    a.call("event", "--coalesce=false", "upgrade")
+    a.process.wait(DOCKER_GRACE_S)
+    within("the agent is back", lambda: (stage.work / "restarted").exists() and a.call("info").returncode == 0)
+    limit_at = time.monotonic() + 6
+    within("the time limit has passed", lambda: time.monotonic() > limit_at)
+
+    a.run("event", "--coalesce=false", "next")
+    within("the next script runs", lambda: "next" in words(stage.work / "got"))
+    assert words(stage.work / "got") == ["upgrade", "next"] and "its next run waits" not in a.log.read_text()
 
 
 def a_handler_restarts_an_agent_without_files(stage: Stage) -> None:
@@ -357,7 +371,7 @@ def a_program_leaves_while_a_seed_is_silent(stage: Stage) -> None:
 
 
 play([docker_stops_an_agent_with_a_long_and_an_overloaded_handler, a_handler_restarts_its_agent, a_handler_restarts_an_agent_without_files,
-      without_files_no_shell_stands_between_agent_and_script,
+      without_files_no_shell_stands_between_agent_and_script, the_wait_for_a_survivor_counts_from_the_start,
       a_handler_kills_its_agent_and_starts_it, a_handler_lets_its_agent_leave_and_starts_it, the_handler_of_an_item_restarts_its_agent,
       a_script_that_ends_after_it_has_asked_for_the_stop_still_counts, a_handler_leaves_through_a_client_of_serf_and_cleans_up,
       a_script_that_hangs_holds_up_only_its_own_handler_after_a_restart,
