@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # Docker, systemd, init scripts and the agent's own handlers stop it, as "How an agent stops" in doc/cluster.md says.
+import json
 import os
 import shlex
 import shutil
@@ -107,16 +108,39 @@ def a_handler_restarts_its_agent(stage: Stage) -> None:
 
 
 def the_wait_for_a_survivor_counts_from_the_start(stage: Stage) -> None:
-    a = restart_by_handler(stage, "user", f"kill $pid; {UNTIL_GONE}", "--handler-timeout", "6s")
+    settings = stage.work / "settings.json"
+    settings.write_text('{"handler_timeout": "6s"}')
+    a = restart_by_handler(stage, "user", f"kill $pid; {UNTIL_GONE}", "--config-file", str(settings))
     a.call("event", "--coalesce=false", "upgrade")
     a.process.wait(DOCKER_GRACE_S)
     within("the agent is back", lambda: (stage.work / "restarted").exists() and a.call("info").returncode == 0)
     limit_at = time.monotonic() + 6
     within("the time limit has passed", lambda: time.monotonic() > limit_at)
 
+    settings.write_text('{"handler_timeout": "1h"}')
+    a.run("reload")
     a.run("event", "--coalesce=false", "next")
     within("the next script runs", lambda: "next" in words(stage.work / "got"))
     assert words(stage.work / "got") == ["upgrade", "next"] and "its next run waits" not in a.log.read_text()
+
+
+def a_handler_that_a_reload_brings_back_waits_for_its_own_script(stage: Stage) -> None:
+    settings, got = stage.work / "settings.json", stage.work / "got"
+    handlers = json.dumps({"event_handlers": [f"user=echo $SERF_USER_EVENT >>{got}; {gate(stage, 'go')}; echo end >>{got}"]})
+    settings.write_text(handlers)
+    a = Agent(stage, "a", 1, "--config-file", str(settings)).start()
+    a.run("event", "--coalesce=false", "first")
+    within("the script runs", lambda: words(got) == ["first"])
+
+    edited = handlers.replace("user=", "user=true; ")
+    for text in (edited, "{}", edited):
+        settings.write_text(text)
+        a.run("reload")
+    a.run("event", "--coalesce=false", "second")
+    a.run("info")
+    (stage.work / "go").touch()
+    within("both scripts have ended", lambda: words(got).count("end") == 2)
+    assert words(got) == ["first", "end", "second", "end"] and "earlier agent" not in a.log.read_text()
 
 
 def a_handler_restarts_an_agent_without_files(stage: Stage) -> None:
@@ -372,6 +396,7 @@ def a_program_leaves_while_a_seed_is_silent(stage: Stage) -> None:
 
 play([docker_stops_an_agent_with_a_long_and_an_overloaded_handler, a_handler_restarts_its_agent, a_handler_restarts_an_agent_without_files,
       without_files_no_shell_stands_between_agent_and_script, the_wait_for_a_survivor_counts_from_the_start,
+      a_handler_that_a_reload_brings_back_waits_for_its_own_script,
       a_handler_kills_its_agent_and_starts_it, a_handler_lets_its_agent_leave_and_starts_it, the_handler_of_an_item_restarts_its_agent,
       a_script_that_ends_after_it_has_asked_for_the_stop_still_counts, a_handler_leaves_through_a_client_of_serf_and_cleans_up,
       a_script_that_hangs_holds_up_only_its_own_handler_after_a_restart,
