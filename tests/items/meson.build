@@ -3,11 +3,11 @@
 foreach name, more : {'swarm' : [], 'folder' : ['../driver/world.c'], 'promise' : ['../driver/world.c']}
   test('items ' + name, executable('items_' + name + '_test', name + '_test.c', more, override_options : test_options,
     c_args : ['-D_GNU_SOURCE', '-DSAMPLES="@0@"'.format(meson.current_source_dir() / 'samples')],
-    dependencies : [sim, hearsay_dep, cmocka_dep]), suite : 'items', timeout : 300)
+    dependencies : [sim, hearsay_dep, cmocka_dep]), suite : 'items', timeout : 300, priority : 5)
 endforeach
 test('items formats', executable('items_formats_test', 'formats_test.c', dependencies : property, c_args : '-D_GNU_SOURCE',
   override_options : test_options), suite : 'items', timeout : 120)
-test('items agents', files('agents.sh'), args : program, depends : program, suite : 'items', timeout : 300)
-test('items rollout', files('rollout.sh'), args : program, depends : program, suite : 'items', timeout : 300)
-test('items chaos', files('rollout_chaos.py'), args : program, depends : program, suite : 'items', timeout : 600)
-test('items relay', files('relay.sh'), args : example_relay, depends : example_relay, suite : 'items', timeout : 300)
+test('items agents', files('agents.sh'), args : program, depends : program, suite : 'items', timeout : 300, priority : 5)
+test('items rollout', files('rollout.sh'), args : program, depends : program, suite : 'items', timeout : 300, priority : 5)
+test('items chaos', files('rollout_chaos.py'), args : program, depends : program, suite : 'items', timeout : 600, priority : 5)
+test('items relay', files('relay.sh'), args : example_relay, depends : example_relay, suite : 'items', timeout : 300, priority : 5)
