@@ -4,7 +4,7 @@
 # How soon news about members is everywhere, and what it costs. news.py PROGRAM mass|change|sizing [FLAGS]; SEED=N chooses other simulated runs.
 # mass:   many simulated nodes fail at once, or a partition ends, beside nodes with memberlist's options.
 # change: the bytes of single changes in the simulator, and among real agents beside Serf. It needs a network namespace and nftables.
-# sizing: the row of doc/sizing.md for 20 nodes, beside real agents. It needs the same.
+# sizing: the row of doc/tuning.md for 20 nodes, beside real agents. It needs the same.
 import json
 import math
 import os
@@ -200,7 +200,7 @@ def change() -> None:
 def sizing() -> None:
     """Entries stay in gossip for 15 s, and every eighth round is larger. So each rate runs for 16 s before and while it is measured."""
     count, seconds = 20, 16
-    page = (Path(__file__).parent.parent / "doc/sizing.md").read_text()
+    page = (Path(__file__).parent.parent / "doc/tuning.md").read_text()
     cells = next(line for line in page.splitlines() if line.startswith(f"| {count} |")).split("|")[2:]
     prepare_network()
     cluster = Cluster("hearsay", PROGRAM, "127.0.1")
@@ -221,7 +221,7 @@ def sizing() -> None:
         if rate == 10 or not IS_QUICK:
             write(rate)
             real, told = write(rate), float(cell.split()[0])
-            row(f"{count} real agents, {rate} writes/s, per agent", "kB/s", real, "sizing.md", told)
+            row(f"{count} real agents, {rate} writes/s, per agent", "kB/s", real, "tuning.md", told)
             row("  the page is off by", "%", 100 * abs(told / real - 1), limit=25)
 
 

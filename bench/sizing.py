@@ -1,7 +1,7 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# Runs the simulator, and writes its figures into doc/sizing.md: the output of the first command, and the rows of each measured table.
+# Runs the simulator, and writes its figures into doc/tuning.md: the output of the first command, and the rows of each measured table.
 # sizing.py PROGRAM
 import json
 import re
@@ -12,7 +12,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-PAGE = Path(__file__).parent.parent / "doc/sizing.md"
+PAGE = Path(__file__).parent.parent / "doc/tuning.md"
 NODES, RATES = (3, 20, 100, 1000), (0, 1, 10, 100)
 USES = {"lan": "almost everything (default)", "wan": "links on which every byte counts, or to match Serf agents that use it",
         "local": "tests on one machine: a TCP exchange gets only 1 s"}

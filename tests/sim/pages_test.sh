@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Types every command of doc/gossip.md, simulator.md and sizing.md, beside three real agents: pages_test.sh PROGRAM ROOT. A JSON block
+# Types every command of doc/gossip.md, simulator.md and tuning.md, beside three real agents: pages_test.sh PROGRAM ROOT. A JSON block
 # becomes the file that the next command names. Large clusters and long searches are scaled down, unless HEARSAY_LONG is set.
 program=$(realpath "$1") root=$(realpath "$2")
 # shellcheck disable=SC2034
@@ -14,7 +14,7 @@ export PATH="$work/bin:$PATH" HEARSAY_RPC_ADDR="$net.1:7373" HEARSAY_BUILD="${pr
 awk '/^```/ { kind = substr($0, 4); if (kind == "json") printf "" >"block" ++blocks; next }
      kind == "json" { print >"block" blocks }
      kind == "sh" { sub(/  +#.*/, ""); print blocks + 0, $0 }' "$root/doc/gossip.md" "$root/doc/simulator.md" \
-    "$root/doc/sizing.md" >commands
+    "$root/doc/tuning.md" >commands
 [ "$(wc -l <commands)" -ge 20 ] || fail "few commands: $(cat commands)"
 
 # The demos mostly wait, so they run beside the rest.
