@@ -54,13 +54,13 @@ check() {
     awk "{ exit !(\$1 > 0 && \$1 < 0.75 * $2 && \$2 < ($3 < 10 ? 1.4 : 2) * $2) }" "$work/times" || fail "$need: mean and slowest write: $(cat "$work/times")"
 }
 
-check 16 2 2 100 0 'pull .*eager copies'
+check 16 2 2 100 0 '.*pull with fan-out 1 .*eager copies'
 check 30 2 2 1000 40 'pu'
 check 12 2 100 50 0 'push-pull with'
 check 40 0.3 2 100 0 '.*eager copies'
 check 12 2 1 8000 0 'Keep the defaults'
 grep -q '^  push-pull  *3  *1 s  *on .* defaults' "$work/text" || fail "the defaults are missing: $(cat "$work/text")"
-check 60 2 2 500 40 'pull .*eager copies' 45 '--budget 100kbit'
+check 60 2 2 500 40 '.*pull with fan-out 1 .*eager copies' 45 '--budget 100kbit'
 
 # A budget that the defaults meet keeps them. They are as fast as promised, and so is the detection of failures.
 check 60 2 2 500 40 'Keep the defaults' 45 '--budget 20Mbit'
@@ -78,6 +78,11 @@ need='--nodes 40 --within 300ms --rate 2 --cheapest'
 # shellcheck disable=SC2086 # a list of flags
 "$program" sim advise $need --format json >"$work/advice"
 is_cheapest total_bytes_per_s
+
+# Eager copies meet that deadline by themselves, so the advice costs no more than the defaults with a fan-out of 1.
+echo '{"faults": [{"fault": "write", "at": 2, "rate": 2, "bytes": 96}]}' >"$work/scenario.json"
+"$program" sim cluster --nodes 40 --warm --duration 45 --scenario "$work/scenario.json" --set store_fanout=1 --format json >"$work/run"
+awk "BEGIN { exit !($(first total_bytes_per_s "$work/advice") * 40 <= 1.1 * $(per_second wire_bytes)) }" || fail "$need: fan-out 1 is cheaper"
 
 # Three nodes keep the defaults, which take milliseconds. Only figures from a smaller run are called scaled.
 "$program" sim advise --nodes 3 --within 10ms >"$work/text"

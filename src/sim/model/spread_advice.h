@@ -11,7 +11,7 @@
 
 #include <math.h>
 
-enum { SPREAD_ADVICE_MAX = 11 };
+enum { SPREAD_ADVICE_MAX = 12 };
 
 /* As the core has them. */
 enum { SPREAD_RINGS = 3, SPREAD_RINGS_ABOVE = 32, SPREAD_WRITE_RINGS_ABOVE = 4, SPREAD_GOSSIP_BUDGET = 1, SPREAD_PROBE_BUDGET = 5 };
