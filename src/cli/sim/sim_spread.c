@@ -261,12 +261,12 @@ static int run(void)
 
 static const struct flag flags[] = {
     {"mode", FLAG_TEXT, &modes, "MODE,…", "push, pull, push-pull (default), central, broadcast (one to all), all-to-all"},
-    {"fanout", FLAG_TEXT, &fanouts, "K,…", "partners that a node calls per round (default 1)"},
+    {"fanout", FLAG_TEXT, &fanouts, "K,…", "peers that a node calls per round (default 1)"},
     {"nodes", FLAG_TEXT, &nodes, "N,…", "2 to 10000000 (default 1000)"},
     {"trials", FLAG_TEXT, &trials, "T", "runs per setting (default 1000 for 1000 nodes, fewer for more)"},
     {"seed", FLAG_TEXT, &seed, "S", "the same seed gives the same figures (default 1)"},
     {"loss", FLAG_TEXT, &loss, "P", "share of messages that get lost, 0 to below 1 (default 0)"},
-    {"timing", FLAG_TEXT, &timing, "rounds|timers", "synchronous rounds (default), or a timer per node that uses news at once"},
+    {"timing", FLAG_TEXT, &timing, "rounds|timers", "synchronous rounds (default), or a timer per node that forwards updates at once"},
     {"incoming-limit", FLAG_TEXT, &limit, "L", "calls that a node accepts per round (default 0: all)"},
     {"stop", FLAG_TEXT, &stop, "RULE", "when nodes stop passing a rumour on, see above (default never)"},
     {"rounds-max", FLAG_TEXT, &rounds_max, "R", "give a trial up after this many rounds (default 10000)"},

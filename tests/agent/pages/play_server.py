@@ -35,6 +35,33 @@ def a_film_is_the_run_of_sim_cluster(stage):
     assert server.film({**SMALL, "duration": 5})["records"] + server.film(SMALL, 5000000)["records"] == records, "parts make the whole"
 
 
+def options_take_the_words_of_the_agent(stage):
+    digest = replay(stage, SMALL, "--set", "store_mode=1", "--set", "store_eager=0")
+    assert digest != replay(stage, SMALL)
+    assert digest == replay(stage, SMALL, "--set", "store_mode=push", "--set", "store_eager=false")
+    assert digest == replay(stage, {**SMALL, "options": {"store": True, "store_mode": "push", "store_eager": False}})
+
+
+def a_restarted_node_learns_who_has_failed_meanwhile(stage):
+    faults = [{"at": 1, "fault": "switch_off", "nodes": "3-3", "for": 40}, {"at": 15, "fault": "switch_off", "nodes": "4-4"}]
+    records = Server(stage).film({**SMALL, "duration": 100, "faults": faults})["records"]
+    views = [(r["of"], r["view"]) for r in records if r["is"] == "view" and r["node"] == 2 and r["of"] != 2]
+    others = set(range(8)) - {2}
+    assert dict(views[:7]) == dict.fromkeys(others, "unknown"), views
+    assert dict(views) == {**dict.fromkeys(others, "alive"), 3: "failed"}, views
+
+
+def each_mode_has_one_colour(stage):
+    """In the light and in the dark scheme."""
+    style, race, file = Server(stage).ask("ui/style.css")[1], (ROOT / "doc/race.svg").read_text(), stage.work / "plot.svg"
+    for mode in ("push", "pull", "push-pull"):
+        subprocess.check_output([sys.argv[1], "sim", "spread", "--nodes", "10,20", "--mode", mode, "--fanout", "1,3", "--plot", file])
+        plot, colours = file.read_text(), re.findall(rf"--{mode}: (#\w+)", style)
+        (name,) = set(re.findall(r'class="[a-z ]*(c\d)"', plot))
+        assert len(colours) == 2
+        assert colours == re.findall(rf"\.{name} {{ stroke: (#\w+)", plot) == re.findall(rf"\.{mode}{{color:(#\w+)", race)
+
+
 def the_heaviest_choice_of_the_menus_is_within_the_limits(stage):
     """Loss raises false suspicions, whose packets soon fill a film."""
     server = Server(stage)
@@ -51,6 +78,7 @@ def each_limit_has_its_refusal(stage):
         ({"nodes": 257}, "at most 256 nodes"), ({"duration": 601}, "ends after 600 s"), ({"nodes": 256, "duration": 61}, "ends after 60 s"),
         ({"warm": False}, '"warm": true'), ({"seed": -1}, '"seed" must be a whole number'),
         ({"options": {"probe_interval_ms": 10}}, "the option probe_interval_ms"), ({"options": {"store_mode": 4}}, '"store_mode" is refused'),
+        ({"options": {"store_mode": "fast"}}, "push, pull or push-pull"), ({"options": {"store_fanout": True}}, "whole number"),
         ({"faults": [{"fault": "join", "nodes": 100000}]}, "shows only"), ({"faults": [{"fault": "write", "every": 0.001}]}, '"every"'),
         ({"faults": [{"fault": "write", "rate": 1e6}]}, "at most 3750 keys"), ({"faults": [{"fault": "write", "bytes": 1001}]}, "1000 bytes"),
         ({"faults": [{"fault": "freeze"}] * 65}, "at most 64 faults"), ({"faults": [{"fault": "freeze", "nodes": "9-9"}]}, "only 8"),
@@ -108,5 +136,6 @@ def the_picture_of_the_readme_can_be_made_again(stage):
 
 
 play([a_film_is_the_run_of_sim_cluster, the_heaviest_choice_of_the_menus_is_within_the_limits, each_limit_has_its_refusal,
+      options_take_the_words_of_the_agent, a_restarted_node_learns_who_has_failed_meanwhile, each_mode_has_one_colour,
       odd_scenarios_get_a_film_or_a_refusal, a_run_that_0_6_0_has_saved_opens,
       the_commands_name_what_is_wrong, the_picture_of_the_readme_can_be_made_again])

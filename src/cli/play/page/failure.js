@@ -8,6 +8,7 @@ import {name, seconds} from './words.js';
 
 const NODES = 8, BEGIN = 5, FREEZE_FOR = 4;
 const VIEWS = {alive: {colour: 'good', sign: '✓'}, suspect: {colour: 'warn', sign: '?'}, failed: {colour: 'bad', sign: '✕'}};
+const UNKNOWN = {colour: 'dim', sign: '–'}; // a restarted node has not heard of the member yet
 const CARDS = ['Ping', 'Indirect ping', 'Suspicion', 'Refutation or verdict'];
 
 let linkEnd; // the first end of the link that the user is about to cut
@@ -68,7 +69,7 @@ function drawCircle(pen, run, who, t, {centre, radius, r, wider = 0}, drawPacket
     pen.computer(point, r, node, state);
     if (who === undefined || node === who || state === 'off') return;
 
-    const {colour, sign} = VIEWS[run.view(node, who, t)];
+    const {colour, sign} = VIEWS[run.view(node, who, t)] ?? UNKNOWN;
     if (r < 13) pen.pill(sign, place(node, 19), colour, 9);
     else pen.pill(`${name(who)} ${sign}`, [point[0], point[1] + (point[1] > centre[1] + 1 ? r + 13 : -r - 13)], colour);
   });
@@ -130,7 +131,7 @@ function drawOpinions(run, probe, now) {
     const y = 28 + (row + 0.5) * height, changes = run.views.filter((v) => v.node === node && v.of === who && v.t > since && v.t <= now);
     pen.text(name(node), [30, y], {size: 10, colour: 'dim', align: 'right'});
     for (const {t, view} of [{t: since, view: run.view(node, who, since)}, ...changes]) {
-      pen.box([(x(t) + x(now)) / 2, y], x(now) - x(t), height - 3, VIEWS[view].colour, null, 0);
+      pen.box([(x(t) + x(now)) / 2, y], x(now) - x(t), height - 3, (VIEWS[view] ?? UNKNOWN).colour, null, 0);
     }
     for (const f of run.scenario.faults.filter((f) => f.fault === 'switch_off' && nodeOf(f.nodes) === node)) {
       const [from, until] = [f.at, endOf(f)].map((t) => x(clamp(t, since, now)));

@@ -33,7 +33,9 @@ function followSuspicion(run, probe, suspicion) {
     colour: 'warn', label: `${who} gone?`,
   }));
 
-  const ending = run.views.find((v) => v.t > suspicion.t && v.of === probe.who && v.view !== 'suspect');
+  // What a restarted node forgets and learns again ends no suspicion.
+  const isFromRestart = (v) => v.view === 'unknown' || run.view(v.node, v.of, v.t - 1e-7) === 'unknown';
+  const ending = run.views.find((v) => v.t > suspicion.t && v.of === probe.who && v.view !== 'suspect' && !isFromRestart(v));
   if (!ending) {
     probe.closedAt = Infinity;
     return;

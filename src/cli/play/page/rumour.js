@@ -161,12 +161,12 @@ export const rumour = {
 
   summary({races, origin}, now) {
     const {nodes, scenario} = races[0].run;
-    if (origin === undefined) return 'Nobody has news. Click a node to start a rumour.';
+    if (origin === undefined) return 'Nobody has an update. Click a node to start a rumour.';
 
     const done = races.filter((race) => race.doneAt <= now).sort((a, b) => a.doneAt - b.doneAt);
     if (done.length < races.length) {
       return `${name(origin)} writes a key in three clusters of ${nodes} nodes. In each round, a node calls ` +
-        `${count(scenario.options.store_fanout ?? 3, 'random partner')}. Which way tells everybody first?`;
+        `${count(scenario.options.store_fanout ?? 3, 'random peer')}. Which mode converges first?`;
     }
 
     const [first, second, third] = done, rounds = (race) => race.rounds.toFixed(1);
