@@ -9,7 +9,7 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
-from statistics import median
+from statistics import mean, median
 from typing import Any
 
 PAGE = Path(__file__).parent.parent / "doc/tuning.md"
@@ -27,7 +27,7 @@ def cluster(flags: str, scenario: dict[str, Any], config: dict[str, Any]) -> Any
     with tempfile.TemporaryDirectory() as work:
         Path(work, "scenario.json").write_text(json.dumps(scenario))
         Path(work, "config.json").write_text(json.dumps(config))
-        return json.loads(hearsay(f"sim cluster --warm {flags} --scenario {work}/scenario.json --config-file {work}/config.json --format json"))
+        return json.loads(hearsay(f"sim cluster {flags} --scenario {work}/scenario.json --config-file {work}/config.json --format json"))
 
 
 def sent(report: Any, key: str = "wire_bytes") -> str:
@@ -44,19 +44,45 @@ def size_row(nodes: int) -> list[str]:
 
 
 def rest_row(what: str, **config: Any) -> list[str]:
-    report = cluster("--nodes 100 --duration 136", {"faults": []}, config)
+    report = cluster("--warm --nodes 100 --duration 136", {"faults": []}, config)
     return [what, sent(report), sent(report, "bytes")]
 
 
 def profile_row(profile: str, scenario: dict[str, Any]) -> list[str]:
     cells = []
     for world in {"faults": scenario["faults"]}, scenario:
-        reports = [cluster(f"--nodes 150 --duration 150 --seed {seed}", world, {"profile": profile}) for seed in range(1, 6)]
+        reports = [cluster(f"--warm --nodes 150 --duration 150 --seed {seed}", world, {"profile": profile}) for seed in range(1, 6)]
         if any(report["false_positives"] > 0 or report["deaths"][0]["seen"] < 149 for report in reports):
             sys.exit(f"sizing: with the profile {profile}, a verdict is wrong or missing")
         times = [report["deaths"][0]["last_s"] for report in reports]
         cells.append(f"{median(times):.1f}, {max(times):.1f} s")
     return [f"`{profile}`", *cells, sent(reports[0]), USES[profile]]
+
+
+def detection_time(nodes: int, failures: int, config: dict[str, Any]) -> str:
+    scenario = {"faults": [{"at": 60, "fault": "switch_off", "nodes": failures}]}
+    reports = [cluster(f"--nodes {nodes} --seed {seed}", scenario, config) for seed in range(1, 21)]
+    times = [max(death["last_s"] for death in report["deaths"]) for report in reports]
+    return f"{mean(times):.1f}, {max(times):.1f}"
+
+
+def detection_rows() -> list[list[str]]:
+    return [[f"{nodes} nodes", detection_time(nodes, 1, {}), detection_time(nodes, 2, {}) if nodes > 2 else ""]
+            for nodes in (2, 3, 5, 10, 20, 100)]
+
+
+def runs_with_verdict(nodes: int, scenario: dict[str, Any], config: dict[str, Any]) -> str:
+    reports = [cluster(f"--nodes {nodes} --seed {seed}", scenario, config) for seed in range(1, 11)]
+    return f"{sum(report['verdicts'] > 0 for report in reports)} of 10"
+
+
+def faster_rows() -> list[list[str]]:
+    faster, sizes = {"probe_interval_ms": 500, "probe_timeout_ms": 250}, (5, 20)
+    loss, cut = {"loss": 0.2, "faults": []}, {"faults": [{"at": 60, "fault": "isolate", "nodes": 1, "for": 3}]}
+    return [["detection time in seconds: mean, maximum", *(detection_time(nodes, 1, faster) for nodes in sizes)],
+            ["runs in which 20 % packet loss counts as a failure", *(runs_with_verdict(nodes, loss, faster) for nodes in sizes)],
+            ["runs in which an outage of 3 s counts as a failure", *(runs_with_verdict(nodes, cut, faster) for nodes in sizes)],
+            ["the same outage with the default settings", *(runs_with_verdict(nodes, cut, {}) for nodes in sizes)]]
 
 
 def find(page: str, pattern: str) -> "re.Match[str]":
@@ -74,11 +100,12 @@ def with_table(page: str, heading: str, rows: list[list[str]]) -> str:
 
 def main() -> None:
     page = PAGE.read_text()
-    scenario = json.loads(find(page, r"```json\n([^`]*)")[1])
+    scenario = json.loads(find(page, r"echo '([^']*)' >outage.json")[1])
     page = replace(page, r"```text\n([^`]*)", hearsay(find(page, r"hearsay (sim advise .*)")[1]).split("\n\n")[0] + "\n")
     page = with_table(page, "nodes", [size_row(nodes) for nodes in NODES])
-    page = with_table(page, "configuration", [rest_row("membership alone"), rest_row("with a key", encrypt_key=KEY),
-                                              rest_row("with the store", store=True)])
+    page = with_table(page, "configuration", [rest_row("with encryption", encrypt_key=KEY), rest_row("with the store", store=True)])
+    page = with_table(page, "cluster size", detection_rows())
+    page = with_table(page, "with these settings", faster_rows())
     PAGE.write_text(with_table(page, "profile", [profile_row(profile, scenario) for profile in USES]))
 
 

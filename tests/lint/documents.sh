@@ -7,7 +7,7 @@
 # shellcheck disable=SC2086,SC2013,SC2016 # lists of files, of words without blanks; backticks of Markdown
 set -eu
 cd "$1"
-pages='README.md ARCHITECTURE.md HACKING.md CHANGELOG.md SECURITY.md doc/*.md doc/reference/*.md'
+pages='README.md ARCHITECTURE.md HACKING.md CHANGELOG.md SECURITY.md tests/README.md doc/*.md doc/reference/*.md'
 code='src include tests/lib examples bench'
 status=0
 complain() {
@@ -43,6 +43,9 @@ for page in $pages; do # a link is relative to its page
         sed -n 's/^##* //p' "$target" | tr 'A-Z ' 'a-z-' | tr -cd 'a-z0-9_\n-' | grep -qxF -e "${link#*#}" ||
             complain "a link leads to no heading: $link in $page"
     done
+done
+for page in doc/*.md doc/reference/*.md; do
+    [ "$page" = doc/README.md ] || grep -qF "](${page#doc/})" doc/README.md || complain "doc/README.md does not list $page"
 done
 # The installed manual is doc/ alone.
 grep -n '](\.\./' doc/*.md && complain 'these links leave the installed manual'

@@ -3,6 +3,8 @@
 #
 # Types the console blocks of the guides beside the three agents of the tutorial: guides.sh PROGRAM ROOT. A command must print the lines
 # below it, apart from times and ids. "…" stands for further lines, or for the rest of a line. Only commands that look are repeated.
+# The test changes only the loopback addresses, and where a page sleeps, it waits for the agents that the page has started.
+# shellcheck disable=SC2016 # backticks of Markdown
 program=$(realpath "$1") root=$(realpath "$2")
 AGENT="$program agent"
 # shellcheck source=tests/agent/lib.sh
@@ -11,7 +13,6 @@ need_serf
 command -v dig >/dev/null || skip 'dig is not installed'
 mkdir "$work/bin" && ln -s "$program" "$work/bin/hearsay" && cd "$work" || exit 1
 export PATH="$work/bin:$PATH" HEARSAY_RPC_ADDR="$net.1"
-profile=lan
 
 mask() { # also drops the progress that a slow command prints
     sed -E '/^ *[0-9]+ % /d; s/[0-9a-f]{12,}/ID/g; s/[0-9-]+T[0-9:]+Z/TIME/; s/\b[0-9.]+ ?(ms|s|m)\b/SPAN/g; s/ +/ /g; s/ $//; /^$/d' "$1"
@@ -29,6 +30,15 @@ prints() { # STEP; a command may fail only if the page shows its error
     is_shown "$1"
 }
 
+have_met() { # the agents whose RPC addresses are in $agents
+    for address in $agents; do
+        hearsay status --rpc-addr "$address" | grep -q '^agent .*, ready' || return
+        for other in $agents; do
+            hearsay members --rpc-addr "$address" --status alive | grep -qF " $other:" || return
+        done
+    done
+}
+
 follow() { # PAGE
     sed "s/127\.0\.0\./$net./g" "$root/doc/$1.md" | awk -v page="$1" '
         /^```/ { kind = substr($0, 4); next }
@@ -39,6 +49,11 @@ follow() { # PAGE
     for step in "$1".[0-9][0-9]; do
         command=$(cat "$step")
         case $command in
+        'hearsay agent '*'&')
+            eval "$command"
+            agents="$agents $(sed 's/.*--rpc-addr \([^ ]*\).*/\1/' "$step")"
+            ;;
+        'sleep '*) within "$1.md: its agents meet" have_met ;;
         *' watch '*)
             sh -c "exec $command" >out 2>&1 &
             within "$1.md: $command" is_shown "$step"
@@ -50,13 +65,11 @@ follow() { # PAGE
     done
 }
 
-set -- --store --retry-join "$net.1" --event-handler 'item:app.conf=true'
-start n1 1 "$@" --items-dir items1 --dns-addr "$net.1:8600" --event-handler 'user:deploy=cat >>deployed' --event-handler 'query:system=uname'
-started n1
-start n2 2 "$@" --items-dir items2 --tag role=web
-start n3 3 "$@" --items-dir items3
-awk '/^```$/ { exit } is_json; /^```json$/ { is_json = 1 }' "$root/doc/configuration.md" >agent.json
+eval "$(sed -n '/^## Start three agents/,/^```$/p' "$root/doc/tutorial.md" | sed "1,/^\`\`\`sh/d; \$d; /^sleep /d; s/127\.0\.0\./$net./g")"
+agents="$net.1 $net.2 $net.3"
+within 'the agents of the tutorial meet' have_met
 
-for page in operations cluster serf events store services items configuration gossip detection simulator upgrades; do
+for page in operations cluster serf events store services items configuration gossip tuning simulator upgrades; do
+    agents=''
     follow $page
 done

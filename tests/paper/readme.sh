@@ -61,4 +61,4 @@ done
 # Each change of the protocol moves these figures a little, so the page gives their size.
 "$program" sim paper --only rapid >"$work/links" || { cat "$work/links"; exit 1; }
 awk 'NF > 3 && $(NF - 1) ~ /^[0-9]+$/ && $NF == "agrees" { theirs += $(NF - 2); ours += $(NF - 1); rows++ } END { exit !(rows == 3 && ours == 0 && theirs > 500 && theirs < 2000) }' \
-    "$work/links" || { echo 'doc/simulator.md has other figures for bad links than:'; cat "$work/links"; exit 1; }
+    "$work/links" || { echo 'tests/README.md has other figures for bad links than:'; cat "$work/links"; exit 1; }

@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Types every command of doc/gossip.md, simulator.md and tuning.md, beside three real agents: pages_test.sh PROGRAM ROOT. A JSON block
-# becomes the file that the next command names. Large clusters and long searches are scaled down, unless HEARSAY_LONG is set.
+# Types every command of doc/gossip.md, simulator.md and tuning.md, beside three real agents: pages_test.sh PROGRAM ROOT.
+# Large clusters and long searches are scaled down, unless HEARSAY_LONG is set.
 program=$(realpath "$1") root=$(realpath "$2")
 # shellcheck disable=SC2034
 AGENT="$program agent"
@@ -11,30 +11,28 @@ AGENT="$program agent"
 mkdir "$work/bin" && ln -s "$program" "$work/bin/hearsay" && cd "$work" || exit 1
 export PATH="$work/bin:$PATH" HEARSAY_RPC_ADDR="$net.1:7373" HEARSAY_BUILD="${program%/*}"
 
-awk '/^```/ { kind = substr($0, 4); if (kind == "json") printf "" >"block" ++blocks; next }
-     kind == "json" { print >"block" blocks }
-     kind == "sh" { sub(/  +#.*/, ""); print blocks + 0, $0 }' "$root/doc/gossip.md" "$root/doc/simulator.md" \
-    "$root/doc/tuning.md" >commands
+# A quoted text may span lines.
+sed "s/127\.0\.0\./$net./g" "$root/doc/gossip.md" "$root/doc/simulator.md" "$root/doc/tuning.md" | awk -F "'" '
+    /^```/ { kind = substr($0, 4); next }
+    kind == "sh" { sub(/  +#.*/, ""); quotes += NF - 1; printf "%s%s", $0, quotes % 2 ? " " : "\n" }' >commands
+grep -x 'hearsay sim search --seeds [0-9.]*' "$root/tests/README.md" >>commands
 [ "$(wc -l <commands)" -ge 20 ] || fail "few commands: $(cat commands)"
 
 # The demos mostly wait, so they run beside the rest.
 demos=''
-sed -n 's|^[0-9]* \./dev demo ||p' commands | sort -u >topics
+sed -n 's|^\./dev demo ||p' commands | sort -u >topics
 while read -r topic; do
     timeout 280 "$root/examples/demo.sh" "$program" "$topic" >"$topic.log" 2>&1 &
     demos="$demos $!"
 done <topics
 trap 'kill $demos 2>/dev/null; wait $demos; false; finish' INT TERM HUP
 
-start web-7 7 --record web-7.tape
-started web-7
-act 'an agent records' hearsay leave --rpc-addr "$net.7:7373"
-exits "$pid" 0
 start n1 1 --store
 start n2 2 --store --retry-join "$net.1" --retry-interval 1s
 start n3 3 --store --retry-join "$net.1" --retry-interval 1s
 within 'the stores meet' sh -c 'hearsay kv status | grep -q n2'
 act 'a repair' hearsay repair n2
+hearsay kv tune --fanout 2 >all || fail 'tuning with eager copies'
 
 scale() {
     [ -z "${HEARSAY_LONG:-}" ] || { cat && return; }
@@ -42,10 +40,8 @@ scale() {
         s/--seeds 1\.\.[0-9]+/--seeds 1..1 --nodes 3..5/; s/--mib [0-9]+/--mib 1/; s/ paper$/ paper --only rounds --trials 100/'
 }
 
-grep -v '^[0-9]* \./dev ' commands | scale >scaled
-while read -r block command; do
-    scenario=$(echo "$command" | sed -n 's/.*--scenario \([a-z-]*\.json\).*/\1/p')
-    [ -z "$scenario" ] || cp "block$block" "$scenario"
+grep -v '^\./dev ' commands | scale >scaled
+while read -r command; do
     # shellcheck disable=SC2086
     nice sh -c "$command" </dev/null >out 2>&1 || { kill $demos; wait $demos; fail "exit code of: $command"; }
     cat out >>all
@@ -67,6 +63,7 @@ shows all '^  repair  *0\.[0-9]* messages'
 shows all '^Merkle repairs  *[1-9]'
 shows all '^between sites  *[1-9]'
 shows all 'Eager copies push new entries at once'
+shows all 'fan-out 2 every 500 ms, eager copies off'
 shows n1.log 'repair with n2: depth 0 in the Merkle tree, 0 entries differed'
 shows swim.log 'member-suspect .*3 relays'
 shows swim.log '^ *n5 '
