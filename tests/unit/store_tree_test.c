@@ -616,6 +616,37 @@ static void keys_are_listed_though_memory_is_out(void **state)
     }
 }
 
+static void a_chunk_that_could_not_be_cut_takes_more_keys(void **state)
+{
+    (void)state;
+    enum { FIRST = 3 * ORDER_CHUNK, COUNT = FIRST + 10 };
+    static char keys[COUNT][24];
+    static struct entry *entries[COUNT];
+    struct allocator_counting counting = {0};
+    struct hearsay_allocator memory = allocator_counting_of(&counting);
+    struct order o;
+    order_init(&o, &memory);
+
+    for (unsigned i = 0; i < COUNT; i++) {
+        if (i == FIRST) {
+            counting.fail_from = counting.calls + 5; /* enough to merge the keys into one chunk, but not to cut it */
+            assert_ptr_equal(order_find(&o, entry_key(entries[0]), false), entries[0]);
+            assert_true(o.count == 1 && o.aside_count == 0);
+            counting.fail_from = 0;
+        }
+        snprintf(keys[i], sizeof keys[i], "%04u", i);
+        entries[i] = pack(&memory_system, keys[i]);
+        assert_true(order_reserve(&o));
+        order_insert(&o, entries[i]);
+    }
+    expect_listed(&o, keys, COUNT);
+
+    order_deinit(&o);
+    for (unsigned i = 0; i < COUNT; i++) {
+        memory_free(&memory_system, entries[i]);
+    }
+}
+
 /* ---- out of memory -------------------------------------------------------------------------------------------------------------- */
 
 /* Answers the number of allocations. */
@@ -683,6 +714,7 @@ int main(void)
         cmocka_unit_test(many_new_keys_find_their_places_at_once),
         cmocka_unit_test(batches_of_new_keys_grow_with_the_store),
         cmocka_unit_test(keys_are_listed_though_memory_is_out),
+        cmocka_unit_test(a_chunk_that_could_not_be_cut_takes_more_keys),
         cmocka_unit_test(any_single_allocation_may_fail),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
