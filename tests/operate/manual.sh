@@ -246,7 +246,8 @@ web_gets() { # PATH STATUS
 within 'the narrow token reads its prefix' web_gets '/v1/kv/config/web/?keys' 200
 web_gets /v1/kv/motd 403 || fail 'the narrow token reads another key'
 all_see 3
-warned_only_of 'Join failed.*nobody listens|certificate-not-loaded|gate.* slow,' # true: n2 or the reload may be late, and a script waited
+within 'the journal names the missing right' logged 3 hearsay "lacks the right 'read:motd'"
+warned_only_of 'Join failed.*nobody listens|certificate-not-loaded|gate.* slow,|right .read:motd|GET /v1/kv/: unknown token' # true: n2 or the reload may be late, and a script waited
 
 # The disk of n1 is full for a while.
 mount -o "remount,size=$(df -k --output=used "$work/over1" | tail -n 1 | tr -d ' ')k" "$work/over1" || fail 'cannot fill the disk'

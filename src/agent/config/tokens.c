@@ -70,6 +70,19 @@ bool token_allows(const struct token *token, enum right right, const char *subje
     return right == RIGHT_OBSERVE;
 }
 
+const char *token_directory(const struct token *token, const char *prefix)
+{
+    size_t size = strlen(prefix);
+    for (size_t i = 0; size > 0 && i < token->rights.count; i++) {
+        const char *scope;
+        enum right held = parse_right(token->rights.at[i], &scope);
+        if ((held == RIGHT_READ || held == RIGHT_WRITE) && strncmp(scope, prefix, size) == 0 && strcmp(scope + size, "/") == 0) {
+            return scope;
+        }
+    }
+    return NULL;
+}
+
 /* ---- the list ---- */
 
 struct token *tokens_add(struct tokens *tokens, const char *secret, const char *title)

@@ -43,6 +43,8 @@ void tokens_replace(struct tokens *now, struct tokens *fresh);
 const char *token_fault_of_right(const char *text);
 /* The subject is a key, the prefix of a list, or the name of an event. */
 bool token_allows(const struct token *token, enum right right, const char *subject);
+/* Returns "PREFIX/" if the token may read exactly that directory, or else NULL. The text belongs to the token. */
+const char *token_directory(const struct token *token, const char *prefix);
 /* "read:", "register" …; NULL for a right that nobody writes. */
 const char *token_word(enum right right);
 

@@ -105,7 +105,8 @@ def every_route_with_every_right(stage):
                 for target, needed in requests(port, method, path):
                     status, text = ask(port, token, method, target, "new" if method == "PUT" else None)
                     case = (token, port, method, target, needed, status, text[:300])
-                    assert status != 401 and (status != 403) == allows(rights, needed), case
+                    is_directory = needed == "read:app" and "?" in target and allows(rights, "read:app/")
+                    assert status != 401 and (status != 403) == (allows(rights, needed) or is_directory), case
                     assert status != 403 or method == "HEAD" or (f"'{needed}'" if needed else "http_read_token") in text, case
                     assert token == "all-keys" or not shows_secret(text, target), case
 
@@ -120,6 +121,53 @@ def a_stream_shows_only_its_prefix(stage):
     assert ask(OWN, "all-keys", "PUT", "/v1/kv/_service/a/web", "x")[0] in (400, 403), "services need the right register"
     assert [ask(port, "wrong", "GET", "/v1/kv/app/last")[0] for port in TABLES] == [401, 403]
     assert ask(CONSUL, "", "GET", "/v1/kv/app/last?token=reader")[0] == 200
+
+
+def a_list_without_the_slash_shows_only_the_directory(stage):
+    def keys(port, target):
+        status, text = ask(port, "writer", "GET", f"/v1/kv/{target}")
+        assert status == 200, (target, text)
+        return re.findall(r'"(app[^"]*)"', text)
+
+    a = start(stage, TOKENS)
+    for key in "app", "app-old/k", "app/a", "app/b/c", "apple/k", "apple//k":
+        a.run("kv put", key, "1")
+    for target in "app?keys", "app?prefix", "?key=app&keys", "app?keys&after=a", "app/?keys&after=a", "app/?keys&after=app-p":
+        assert keys(OWN, target) == ["app/a", "app/b/c"], target
+    assert keys(OWN, "app?keys&after=app/a") == ["app/b/c"] and keys(OWN, "app?keys&after=app0") == []
+    assert keys(CONSUL, "app?recurse") == keys(CONSUL, "app?keys") == ["app/a", "app/b/c"]
+    assert keys(CONSUL, "app?keys&separator=/") == ["app/"]
+    for port, method, target in (OWN, "GET", "app?keys=false"), (CONSUL, "GET", "ap?keys"), (CONSUL, "PUT", "app?recurse"):
+        assert ask(port, "writer", method, f"/v1/kv/{target}")[0] == 403, target
+    assert "'read:apple/k'" in ask(CONSUL, "writer", "GET", "/v1/kv/apple//k")[1], "the refusal does not show that this spelling exists"
+
+    def read_index(token):
+        return send(CONSUL, token, "GET", "/v1/kv/app?recurse").getresponse().headers["x-consul-index"]
+
+    index, whole_index = read_index("reader"), read_index("all-keys")
+    wait = send(CONSUL, "reader", "GET", f"/v1/kv/app?recurse&index={index}")
+    with send(OWN, "reader", "GET", "/v1/kv/app?watch&index=0").getresponse() as stream:
+        a.run("kv put", "apple/k", "2")
+        assert read_index("reader") == index and read_index("all-keys") != whole_index
+        a.run("kv put", "app/last", "1")
+        while "app/last" not in (line := stream.readline().decode()):
+            assert line and not re.search('"app[^/]', line), line
+    assert [entry["Key"] for entry in json.load(wait.getresponse())] == ["app/a", "app/b/c", "app/last"]
+
+
+def refusals_are_logged_sparingly_and_without_secrets(stage):
+    a = start(stage, {"s3cret-web": ["read:app/"]})
+    assert "unknown" not in ask(OWN, "", "GET", "/v1/members")[1]
+    for _ in range(20):
+        assert "unknown token" in ask(CONSUL, "", "GET", "/v1/acl/info/s3cret-old?token=s3cret-old")[1]
+    for number in range(40):
+        assert ask(OWN, "s3cret-web", "GET", f"/v1/kv/db%0A{number}")[0] == 403
+    a.stop()
+
+    log = a.log.read_text()
+    minutes = 1 + log.count("in the last minute")
+    assert re.search(r"WARN.* refused GET /v1/kv/: .*'read:db.0'.*a.json: entry 1 of", log) and "s3cret" not in log
+    assert 1 <= log.count("unknown token") <= minutes and len(re.findall("refused (GET|a request)", log)) <= 10 * minutes
 
 
 def has_ended(stream):
@@ -187,4 +235,4 @@ def a_bad_entry_is_named(stage):
 
 
 play([every_route_with_every_right, a_stream_shows_only_its_prefix, a_reload_ends_what_it_narrows, the_first_token_waits_for_a_restart,
-      a_bad_entry_is_named])
+      a_bad_entry_is_named, a_list_without_the_slash_shows_only_the_directory, refusals_are_logged_sparingly_and_without_secrets])
