@@ -31,10 +31,10 @@ static bool is_frame(const struct import *im, const json_t *object)
 static const char *read_line(struct line *line, json_t *object, const char *text, size_t size, const json_error_t *problem)
 {
     static char cause[200];
-    if (object != NULL) {
+    if (object != NULL && !json_is_array(object)) {
         return line_read(line, object);
     }
-    if (text[strspn(text, " \t")] == '[') {
+    if (object != NULL || text[strspn(text, " \t")] == '[') {
         return "this begins an array; write one object on each line, for example with `jq -c '.[]'`";
     }
     document_explain(text, size, problem, cause, sizeof cause);

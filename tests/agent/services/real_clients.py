@@ -1,0 +1,179 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# The canary and the standby of doc/services.md, as curl, HAProxy, Traefik and the consul command see them. Each test counts the requests
+# that reach the backends. The tests have a network and a resolver of their own, since glibc sorts only addresses of a real subnet.
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import threading
+from collections import Counter
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+sys.path.insert(1, f"{sys.path[0]}/..")
+from stage import Agent, Stage, play, within
+
+ROOT = Path(__file__).resolve().parents[3]
+PEERS = Path(subprocess.check_output(["sh", ROOT / "packaging/peers.sh", "where"], text=True).strip())
+CLIENT = "10.0.0.1"
+BACKENDS = {"old": "10.0.0.12", "canary": "10.0.0.2", "spare": "10.0.0.13"}  # glibc prefers the longest common prefix: the canary's
+PROXY = "http://127.0.0.1:8080/"
+
+
+class Backend(BaseHTTPRequestHandler):
+    def do_GET(self) -> None:
+        name = next(name for name, address in BACKENDS.items() if address == self.connection.getsockname()[0])
+        self.wfile.write(f"HTTP/1.0 200 OK\r\nContent-Length: {len(name) + 1}\r\n\r\n{name}\n".encode())
+
+
+def build_network() -> None:
+    commands = ["link set lo up", "link add lan up type veth peer name other", "link set other up", f"address add {CLIENT}/24 dev lan",
+                f"route add local 10.0.0.0/28 dev lo src {CLIENT}"]
+    subprocess.run(["ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
+    threading.Thread(target=ThreadingHTTPServer(("", 80), Backend).serve_forever, daemon=True).start()
+
+
+def start(stage: Stage, *flags: str) -> Agent:
+    return Agent(stage, "a", 1, "--dns-addr", "127.0.0.1:53", "--consul-addr", "127.0.0.1:8500", *flags).start()
+
+
+def register_as_in_the_manual(agent: Agent, *flags: str) -> None:
+    for name, address in BACKENDS.items():
+        recipe = re.search(rf"^hearsay service register shop --id {name} --address \S+ (.*)", (ROOT / "doc/services.md").read_text(), re.M)
+        agent.run("service register", "web", "--id", name, "--address", address, *recipe[1].split(), "--ttl", "1h", "--initial", "passing", *flags)
+
+
+def spawn(stage: Stage, *words: object) -> None:
+    with (stage.work / "client.log").open("ab") as log:
+        process = stage.enter_context(subprocess.Popen(words, stdout=log, stderr=log, cwd=stage.work))
+    stage.callback(process.kill)
+
+
+def spawn_traefik(stage: Stage, *flags: str) -> None:
+    spawn(stage, PEERS / "clients/bin/traefik", "--global.checknewversion=false", "--entrypoints.web.address=127.0.0.1:8080",
+          "--providers.providersthrottleduration=100ms", *flags)
+
+
+def consul(*words: str) -> str:
+    return subprocess.check_output([PEERS / "bin/consul", *words], text=True)
+
+
+def requests(url: str, count: int) -> Counter:
+    done = subprocess.run(["curl", "-q", "-fs", "--noproxy", "*", "-m", "60", f"{url}?[1-{count}]"], capture_output=True, text=True)
+    return Counter(done.stdout.split())
+
+
+GLIBC_CLIENT = """
+import socket
+for _ in range(3000):
+    with socket.create_connection(("web.service.hearsay", 80)) as connection:
+        connection.sendall(b"GET / HTTP/1.0\\r\\n\\r\\n")
+        print(connection.makefile().read().split()[-1])
+"""
+
+
+def a_canary_gets_little_although_getaddrinfo_prefers_it(stage: Stage) -> None:
+    for name, text in ("resolv.conf", "nameserver 127.0.0.1\n"), ("nsswitch.conf", "hosts: files dns\n"):
+        (stage.work / name).write_text(text)
+        subprocess.run(["mount", "--bind", stage.work / name, f"/etc/{name}"], check=True)
+    a = start(stage)
+    register_as_in_the_manual(a)
+
+    reached = Counter(subprocess.check_output([sys.executable, "-c", GLIBC_CLIENT], text=True).split())
+    assert set(reached) == {"old", "canary"} and reached["canary"] <= 90, reached  # chance fails this once in 10^13 runs
+
+    for failing, remaining in ("old", "canary"), ("canary", "spare"):
+        a.run("service fail", failing)
+        within(f"curl reaches {remaining}", lambda: requests("http://web.service.hearsay/", 5) == {remaining: 5})
+
+
+def haproxy_gives_the_canary_one_percent(stage: Stage) -> None:
+    a = start(stage)
+    register_as_in_the_manual(a)
+    spawn(stage, "env", "HEARSAY_DNS=127.0.0.1:53", "haproxy", "-db", "-f", ROOT / "examples/haproxy/haproxy.cfg")
+    within("the shares are exact", lambda: requests(PROXY, 200) == {"old": 198, "canary": 2})
+
+    a.run("service fail", "old")
+    a.run("service fail", "canary")
+    within("the standby takes over", lambda: requests(PROXY, 10) == {"spare": 10})
+
+
+def a_client_of_passing_instances_gets_the_standby_after_warnings(stage: Stage) -> None:
+    def reached() -> Counter:
+        lists = file.read_text().split("\n")[:-1] if file.exists() else []
+        return sum((requests(f"http://{one['Service']['Address']}/", 1) for one in json.loads(["[]", *lists][-1])), Counter())
+
+    a, file = start(stage), stage.work / "lists"
+    register_as_in_the_manual(a)
+    spawn(stage, PEERS / "bin/consul", "watch", "-type=service", "-service=web", "-passingonly=true", f"cat >>{file}")
+    within("both regular instances are used", lambda: reached() == {"old": 1, "canary": 1})
+
+    for report, name, expected in ("warn", "old", "canary"), ("warn", "canary", "spare"), ("pass", "old", "old"):
+        a.run(f"service {report}", name)
+        within(f"only {expected} is used", lambda: reached() == {expected: 1})
+
+
+def traefik_ignores_weights_and_standbys_as_the_manual_says(stage: Stage) -> None:
+    register_as_in_the_manual(start(stage), "--tag", "traefik.http.routers.web.rule=PathPrefix(`/`)")
+    spawn_traefik(stage, "--providers.consulcatalog.endpoint.address=127.0.0.1:8500")
+    within("all get the same share", lambda: requests(PROXY, 30) == dict.fromkeys(BACKENDS, 10))
+
+
+def traefik_follows_its_keys_with_a_token_for_their_directory(stage: Stage) -> None:
+    config = stage.work / "tokens.json"
+    config.touch(0o600)
+    config.write_text(json.dumps({"http_tokens": [{"token": "proxy", "allow": ["read:traefik/"]}]}))
+    a = start(stage, "--config-file", str(config))
+    a.run("kv put", "traefik-staging/password", "hidden")
+    a.run("kv put", "traefik/http/routers/web/rule", "PathPrefix(`/`)")
+    a.run("kv put", "traefik/http/routers/web/service", "web")
+    spawn_traefik(stage, "--providers.consul.endpoints=127.0.0.1:8500", "--providers.consul.token=proxy")
+
+    for name, address in BACKENDS.items():
+        a.run("kv put", "traefik/http/services/web/loadbalancer/servers/0/url", f"http://{address}/")
+        within(f"Traefik routes to {name}", lambda: requests(PROXY, 5) == {name: 5})
+    exported = json.loads(consul("kv", "export", "-token=proxy", "traefik"))
+    assert [entry["key"].split("/")[0] for entry in exported] == ["traefik"] * 3
+
+
+def the_advice_for_an_export_of_consul_works(stage: Stage) -> None:
+    def import_as_advised(export: str) -> subprocess.CompletedProcess:
+        (stage.work / "export").write_text(export)
+        advice = re.search("`(jq .*)`", a.call("kv import", str(stage.work / "export")).stderr)[1]
+        subprocess.run(f"{advice} export >lines", shell=True, cwd=stage.work, check=True)
+        return a.call("kv import", str(stage.work / "lines"))
+
+    a = Agent(stage, "a", 1, "--consul-addr", "127.0.0.1:8510").start()
+    spawn(stage, PEERS / "bin/consul", "agent", "-dev", "-node=n1", "-hcl=disable_update_check=true")
+    within("Consul has a leader", lambda: '"n1",' in requests("http://127.0.0.1:8500/v1/catalog/nodes", 1))
+    for words in ["shop/"], ["shop/größe & <more>", "12"], ["-base64", "shop/binary", "AP8K"]:
+        consul("kv", "put", *words)
+
+    export = consul("kv", "export")
+    for form in export, json.dumps(json.loads(export)):
+        assert import_as_advised(form).returncode == 0
+        assert consul("kv", "export", "-http-addr=127.0.0.1:8510") == export
+
+    consul("kv", "put", "-flags=3304740253564472344", "shop/lock", "")
+    refused = import_as_advised(consul("kv", "export"))
+    assert refused.returncode == 1 and "flags must be 0" in refused.stderr and "shop/lock" not in a.run("kv list"), refused
+
+
+if not (PEERS / "clients/bin/traefik").exists() or not all(map(shutil.which, ("curl", "haproxy", "jq"))):
+    print("skipped: it needs curl, jq, HAProxy, Consul and Traefik (./dev setup, with micromamba)")
+    sys.exit(77)
+if "HEARSAY_OWN_NET" not in os.environ:
+    if subprocess.run(["unshare", "-nm", "ip", "link", "add", "type", "veth"], capture_output=True).returncode != 0:
+        print("skipped: it needs a network namespace")
+        sys.exit(77)
+    variables = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
+    os.execvpe("unshare", ["unshare", "-nm", *sys.argv], {**variables, "HEARSAY_OWN_NET": "1"})
+
+build_network()
+play([a_canary_gets_little_although_getaddrinfo_prefers_it, haproxy_gives_the_canary_one_percent,
+      a_client_of_passing_instances_gets_the_standby_after_warnings, traefik_ignores_weights_and_standbys_as_the_manual_says,
+      traefik_follows_its_keys_with_a_token_for_their_directory, the_advice_for_an_export_of_consul_works])
