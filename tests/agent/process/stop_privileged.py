@@ -1,0 +1,54 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# The rules of a stop that only root can try: containers, and other users.
+import os
+import shlex
+import shutil
+import signal
+import socket
+from pathlib import Path
+
+from scripted import CONTAINER, SAY, SLOW, Host, expect, need_containers, play_all, test, words, write_program
+from stage import within
+
+NOBODY = 65534
+
+
+def stop_container_with_a_script(stage, init: str) -> None:
+    a = Host(stage, f"user=trap 'echo trap >>got; exit 1' TERM; {SLOW}")
+    shutil.copy("/bin/sh", "tini")
+    write_program("container", f'exec {shlex.join(CONTAINER)} {init} "$HEARSAY" "$@"')
+    a.start_slow_script(program="./container")
+    os.kill(int(words(f"/proc/{a.process.pid}/task/{a.process.pid}/children")[0]), signal.SIGTERM)
+    within("the agent has stopped", lambda: "shutdown complete" in a.log.read_text())
+    a.open_gate()
+
+
+@test
+def process_1_lets_traps_run(stage):
+    stop_container_with_a_script(stage, "")
+    expect("slow", "trap")
+
+
+@test
+def another_user_holds_no_handler_up(stage):
+    a = Host(stage, f"user={SAY}", data_dir=None).start()
+    a.send("first")
+    expect("first")
+    sockets = {os.path.realpath(fd).rpartition("/")[2] for fd in Path(f"/proc/{a.process.pid}/fd").iterdir()}
+    rows = [line.split() for line in Path("/proc/net/unix").read_text().splitlines() if "@hearsay/handler" in line]
+    claim, = (row[7] for row in rows if f"socket:[{row[6]}]" in sockets)
+    a.stop()
+
+    with socket.socket(socket.AF_UNIX) as other:
+        os.seteuid(NOBODY)
+        other.bind(claim.replace("@", "\0"))
+        other.listen()
+        os.seteuid(0)
+        a.start().send("second")
+        expect("first", "second")
+
+
+need_containers()
+play_all()
