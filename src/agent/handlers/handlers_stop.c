@@ -17,19 +17,25 @@
 void handlers_note_stop(struct handlers *h, int asking_session)
 {
     for (struct handler *r = h->first; r != NULL; r = r->next) {
-        r->ran_at_stop = r->running != NULL;
-        if (r->ran_at_stop) {
-            r->has_asked_to_stop = script_session(r->running) == asking_session;
+        if (r->running != NULL) {
+            r->run.role = script_session(r->running) == asking_session ? ROLE_ASKER : ROLE_INTERRUPTED;
             survivors_note(r, r->errand);
         }
     }
 }
 
+void handlers_begin_wait(struct handlers *h)
+{
+    h->is_stopping = true;
+    h->obstacle = survivors_hold_events(h) ? OBSTACLE_NEXT_START : OBSTACLE_NONE;
+}
+
 void handlers_end_wait(struct handlers *h)
 {
-    h->stage = HANDLERS_OVER;
-    for (const struct handler *r = h->first; r != NULL; r = r->next) {
-        if (r->ran_at_stop && r->running != NULL) {
+    h->obstacle = OBSTACLE_STOP_OVER;
+    for (struct handler *r = h->first; r != NULL; r = r->next) {
+        if (r->running != NULL && r->run.role == ROLE_INTERRUPTED) {
+            r->run.role = ROLE_OUTLASTING;
             survivors_note(r, r->errand);
         }
     }
@@ -43,7 +49,7 @@ static bool has_session(const struct handler *r, int session)
     return r != NULL;
 }
 
-bool handlers_run_session(const struct handlers *h, int session)
+static bool runs_session(const struct handlers *h, int session)
 {
     return has_session(h->first, session) || has_session(h->gone, session);
 }
@@ -68,7 +74,7 @@ static pid_t find_parent_session(pid_t session)
 int handlers_find_script(const struct handlers *h, int session)
 {
     for (int depth = 0; session > 0 && depth < NESTED_SESSIONS_MAX; depth++) {
-        if (handlers_run_session(h, session)) {
+        if (runs_session(h, session)) {
             return session;
         }
         session = find_parent_session(session);
@@ -77,24 +83,26 @@ int handlers_find_script(const struct handlers *h, int session)
 }
 
 /* What waits while nothing runs is held for the next start. */
-bool handlers_are_finished(const struct handlers *h, int spared)
+enum stop_scripts handlers_running(const struct handlers *h, int asking_session)
 {
-    return h->running == 0 || (h->running == 1 && handlers_run_session(h, spared)) || h->stage == HANDLERS_OVER;
+    if (h->running == 0) {
+        return SCRIPTS_NONE;
+    }
+    return h->running == 1 && runs_session(h, asking_session) ? SCRIPTS_ONLY_ASKER : SCRIPTS_OTHERS;
 }
 
 static void terminate_all(const struct handler *r)
 {
     for (; r != NULL; r = r->next) {
         if (r->running != NULL) {
-            log_script(LOG_WARN, "Script", r->script, "", " still runs %d s after the stop, so it gets SIGTERM", HANDLERS_FINISH_MS / 1000);
+            log_script(LOG_WARN, "Script", r->script, "", " still runs %d s after the stop, so it gets SIGTERM", STOP_SCRIPTS_MS / 1000);
             script_terminate(r->running);
         }
     }
 }
 
-bool handlers_terminate(const struct handlers *h)
+void handlers_terminate(const struct handlers *h)
 {
     terminate_all(h->first);
     terminate_all(h->gone);
-    return h->running > 0;
 }

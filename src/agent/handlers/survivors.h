@@ -12,29 +12,59 @@
 #ifndef HEARSAY_AGENT_HANDLERS_SURVIVORS_H
 #define HEARSAY_AGENT_HANDLERS_SURVIVORS_H
 
-#include "agent/handlers/handler.h"
+#include "agent/handlers/stop_rules.h"
 
-/* What the last agent and its script made of an event. */
-enum survivor_fate {
-    FATE_OPEN,   /* nothing is known, so the script runs */
-    FATE_DONE,   /* the script reached its end */
-    FATE_KILLED, /* the stop killed it early, so it runs once more */
-    FATE_MISSED  /* it did not reach its end, and may have asked for the stop: another run could restart the agent for ever */
+#define SURVIVORS_POLL_MS 200
+
+struct errand;
+struct handler;
+struct handlers;
+struct text;
+
+/* The shell around a script keeps this descriptor open, and with it the lock of the agent that started it. */
+struct survivor_lock {
+    int fd;                 /* 0 = there is none */
+    uint64_t held_until_ms; /* of uv_now: work waits for the lock until then; 0 = it does not wait */
+    bool is_ours;
 };
+
+/* Only survivors.c uses the fields of these two structs. */
+struct survivors {
+    struct survivor_lock events, items;
+    void (*on_items_free)(void);
+    uint64_t scope;       /* names this agent among those of the host, also over a restart; 0 = handlers take no claims */
+    uint64_t deadline_ms; /* of uv_now: then the wait for claims ends; no reload moves it */
+    uint32_t wrapped;     /* scripts that were started with the lock of events */
+    bool holds_members;   /* a survivor may have a member event */
+};
+
+/* Of one handler. */
+struct survivor_claim {
+    int fd;           /* 0 = it has none */
+    bool was_taken;   /* by a survivor */
+    bool is_released; /* it no longer waits for the lock of events */
+};
+
+/* data_dir may be NULL. User and member events wait until survivors_poll has looked at the lock. */
+void survivors_open(struct handlers *h, const char *data_dir, uint64_t scope);
+/* Calls on_free once, perhaps at once, when items no longer wait for the handlers of an earlier agent. */
+void survivors_open_items(struct handlers *h, const char *items_dir, void (*on_free)(void));
+/* Looks at both locks. Calls settle for each handler that no longer waits, with the fate of its oldest event. */
+void survivors_poll(struct handlers *h, void (*settle)(struct handler *r, enum fate fate));
+bool survivors_hold_events(const struct handlers *h);
+bool survivors_hold_items(const struct handlers *h);
+enum obstacle survivors_obstacle(const struct handler *r);
 
 /* May the handler start a script? Not while a survivor runs, until the time limit of scripts has passed since the agent's start. */
 bool survivors_claim(struct handler *r);
 void survivors_drop_claim(struct handler *r);
-/* Writes the command that runs the handler's script for e. Returns the lock that it must inherit, or 0. */
-int survivors_wrap(struct handler *r, const struct errand *e, struct text *command);
+/* Writes the command that runs the handler's script for e, and sets the descriptors that it must inherit. */
+void survivors_wrap(struct handler *r, const struct errand *e, struct text *command, int *lock, int *claim);
 /* The agent has seen the handler's script for this item end. */
 void survivors_forget_install(const struct handler *r, const struct errand *e);
-
-/* Would e count as missed if the stop killed its script now? */
-bool survivors_is_last_run(const struct handler *r, const struct errand *e);
-/* Tells the next agent the fate of e, unless its script still reaches its end. */
-void survivors_note(const struct handler *r, const struct errand *e);
-enum survivor_fate survivors_fate(const struct handler *r, const struct errand *e);
-void survivors_clear_notes(const struct handlers *h);
+/* Tells the next agent the fate of e, unless its script still reaches its end. Returns that fate, or FATE_OPEN if e has no notes. */
+enum fate survivors_note(const struct handler *r, const struct errand *e);
+/* The agent ends, and the handler's running script becomes a survivor. */
+void survivors_leave_behind(struct handler *r);
 
 #endif

@@ -17,7 +17,8 @@ struct ending {
     struct dispatch *dispatch;
     uint64_t leave_limit_ms; /* the longest that a leave may take */
     uint64_t began_ms;       /* on the loop's clock */
-    uint64_t not_before_ms;  /* the same */
+    uint64_t traps_until_ms; /* the same */
+    bool can_outlive;        /* scripts survive the agent */
     bool is_leave_over;
 };
 

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See notes.h.
+ */
+#include "agent/handlers/notes.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+static struct note format(const char *before, struct note_key key, const char *after)
+{
+    struct note note;
+    (void)snprintf(note.text, sizeof note.text, "%s%" PRIx64 " %" PRIx64 " %" PRIx64 "%s", before, key.reader, key.life, key.number, after);
+    return note;
+}
+
+struct note notes_line(struct note_key key, enum fate fate)
+{
+    static const char *const words[FATES] = {[FATE_OPEN] = " open", [FATE_KILLED] = " killed", [FATE_MISSED] = " missed"};
+    return fate == FATE_DONE ? format("done ", key, "") : format("", key, words[fate]);
+}
+
+static bool has_line(const char *notes, struct note note)
+{
+    char line[sizeof note.text + 1];
+    (void)snprintf(line, sizeof line, "%s\n", note.text);
+    return strstr(notes, line) != NULL;
+}
+
+enum fate notes_fate(const char *notes, struct note_key key)
+{
+    bool is_done_by_former_release = has_line(notes, format("", key, "")) && strstr(notes, NOTES_STOPPED "\n") != NULL;
+    if (is_done_by_former_release) {
+        return FATE_DONE;
+    }
+
+    enum fate fate = FATE_DONE;
+    while (fate != FATE_OPEN && !has_line(notes, notes_line(key, fate))) {
+        fate--;
+    }
+    return fate;
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The text of handlers.lock, in which agents and scripts tell the next agent what has become of an event. doc/reference/formats.md
+ * describes it. Every release searches it for the lines that it knows, and ignores the others.
+ */
+#ifndef HEARSAY_AGENT_HANDLERS_NOTES_H
+#define HEARSAY_AGENT_HANDLERS_NOTES_H
+
+#include "agent/handlers/stop_rules.h"
+
+#define NOTES_BYTES 32768       /* no release reads more */
+#define NOTES_STOPPED "stopped" /* up to 0.5.0, only the scripts of an orderly stop were sure to get all their input */
+
+/* One event at one handler. */
+struct note_key {
+    uint64_t reader, life, number;
+};
+
+/* Without the last newline. */
+struct note {
+    char text[128];
+};
+
+struct note notes_line(struct note_key key, enum fate fate);
+enum fate notes_fate(const char *notes, struct note_key key);
+
+#endif
