@@ -13,7 +13,8 @@ struct lifecycle {
     enum phase phase;
     uint64_t since;  /* host time at which the phase began */
     bool has_ticked; /* the host has loaded the node's data, and runs it */
-    bool has_data;   /* the node has entries, items or events; kept up to date only while it is alone */
+    bool has_data;   /* the node has written entries in this run, or has items or events; kept up to date only while it is alone */
+    bool has_tried;  /* it has begun a one-off join before */
     struct belonging belonging;
     char evicted_by[HEARSAY_NAME_MAX + 1];
 };
@@ -32,14 +33,16 @@ static inline void lifecycle_feed(const struct turn *turn, enum phase_input inpu
 #define LIFECYCLE_SERVING_US 2000000U /* a program that has run alone for so long is no longer starting */
 
 /* Decides whether a join without retries puts a lone node into the phase JOINING, where it is not ready. The join may fail, so a node that
- * already serves should stay ready. For an operator's join, that is every node that has finished starting. For a program's join, the node
- * must also have data, because a program without data may be waiting for the join to make it ready. */
+ * already serves should stay ready. For an operator's join, that is every node that has finished starting. A program may be waiting for
+ * its join to make it ready, and would then overwrite the cluster's values with its defaults. So it stays ready only if it has gone to work
+ * although an earlier join has failed. */
 static inline void lifecycle_on_one_off_join(const struct turn *turn, bool is_by_operator)
 {
-    const struct lifecycle *l = turn->lifecycle;
+    struct lifecycle *l = turn->lifecycle;
     uint64_t alone_us = turn->host_now - l->since;
-    bool serves_data = l->has_data && l->has_ticked && alone_us >= LIFECYCLE_SERVING_US;
+    bool serves_data = l->has_tried && l->has_data && l->has_ticked && alone_us >= LIFECYCLE_SERVING_US;
 
+    l->has_tried = true;
     if (!serves_data && !(is_by_operator && alone_us >= LIFECYCLE_START_US)) {
         lifecycle_feed(turn, ON_JOIN);
     }
