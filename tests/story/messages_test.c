@@ -511,6 +511,24 @@ STORY(senders_give_up_on_a_reader_that_has_stopped)
     expect(c, tally(c, n2)->unknown == 3, "then it gives up");
 }
 
+static void without_renewal(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c, (void)number;
+    options->stream_hold_renewal = 0;
+}
+
+STORY(without_renewal_a_timer_that_repeats_the_hold_keeps_no_sender_waiting)
+{
+    begin(c, 2, without_renewal);
+    hold(c, n1, true);
+    send_many(c, n2, n1, 3, 64);
+    for (unsigned i = 0; i < 37; i++) {
+        advance(c, seconds(1));
+        hold(c, n1, true);
+    }
+    expect(c, tally(c, n2)->unknown == 3, "the sender gives up");
+}
+
 STORY(a_member_that_has_left_hands_its_data_over)
 {
     begin(c, 3, NULL);

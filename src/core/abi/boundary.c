@@ -180,9 +180,8 @@ static void take_options(struct hearsay_options *ours, const struct hearsay_opti
 
     layout_copy(ours, hearsay_options_layout(), theirs, layout);
 
-    bool knows_extensions =
-        offsetof(struct hearsay_options, probe_interval_ms) + layout->parts[1].size > offsetof(struct hearsay_options, extensions);
-    if (!knows_extensions) {
+    layout_keep_meanings(ours, layout);
+    if (!LAYOUT_HAS_NUMBER(layout, extensions)) {
         ours->extensions = ours->healing || ours->announce_abilities; /* the memberlist profile clears both */
     }
 

@@ -32,4 +32,16 @@ static inline void layout_limit_reason(struct hearsay_cause *cause, const struct
     }
 }
 
+/* Do the options with this layout have that row of HEARSAY_NUMBERS? */
+#define LAYOUT_HAS_NUMBER(layout, field)                                                                                                   \
+    (offsetof(struct hearsay_options, probe_interval_ms) + (layout)->parts[1].size > offsetof(struct hearsay_options, field))
+
+/* Lets calls mean what they meant in the release of the caller. set_grace_ms came with 0.6.0, like the renewal of holds. */
+static inline void layout_keep_meanings(struct hearsay_options *ours, const struct hearsay_layout *layout)
+{
+    if (!LAYOUT_HAS_NUMBER(layout, set_grace_ms)) {
+        ours->stream_hold_renewal = 0;
+    }
+}
+
 #endif
