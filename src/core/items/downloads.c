@@ -313,7 +313,7 @@ static void review_download(struct downloads *s, struct turn *turn, struct downl
         if (waited > (is_replaceable ? PATIENCE_US : timeout)) {
             downloads_close(s, turn, d);
         }
-    } else if (waited > 2 * timeout || (waited > PATIENCE_US && is_overtaken(s, d, waited))) {
+    } else if (turn->now > links_deadline(turn, d->stream, d->since, 2 * timeout) || (waited > PATIENCE_US && is_overtaken(s, d, waited))) {
         reputation_strike(s->reputation, turn, d->member, REPUTATION_SLOW);
         downloads_close(s, turn, d);
     }

@@ -50,9 +50,13 @@ static uint32_t count_owed(const struct upload *u)
     return u->wanted_count + u->reading + u->unacked;
 }
 
-static bool is_stale_upload(const struct upload *u, const struct turn *turn)
+/* One piece may take long on a slow link, so an upload that is at work ends only if places are scarce. */
+static bool is_stale_upload(const struct uploads *s, const struct upload *u, const struct turn *turn)
 {
-    return turn->now - u->active_at > (count_owed(u) == 0 ? IDLE_US : turn_ms(turn->options->stream_timeout_ms));
+    if (count_owed(u) == 0) {
+        return turn->now - u->active_at > IDLE_US;
+    }
+    return s->count > OF_ONE_MEMBER && turn->now - u->active_at > turn_ms(turn->options->stream_timeout_ms);
 }
 
 static bool refuse_as_busy(struct turn *turn, uint32_t stream)
@@ -66,7 +70,7 @@ bool uploads_open(struct uploads *s, struct turn *turn, uint32_t stream, const s
     struct upload *unused = NULL;
     uint32_t of_item = 0, of_member = 0;
     for (struct upload *u = s->list; u < s->list + UPLOADS_MAX; u++) {
-        if (u->item != NULL && (is_stale_upload(u, turn) || (u->item == item && u->member == member))) {
+        if (u->item != NULL && (is_stale_upload(s, u, turn) || (u->item == item && u->member == member))) {
             uploads_close(s, turn, u);
         }
 

@@ -40,6 +40,7 @@ struct question {
     struct question *next;
     uint32_t sequence, attempts;
     uint64_t due;
+    uint64_t sent_at; /* on the stream; 0 = its answer is not under way there */
     uint64_t parts;  /* heard */
     uint16_t last;   /* the number of the last part, or UNKNOWN */
     uint32_t size;
@@ -200,6 +201,7 @@ static void transmit(struct session *s, struct turn *turn, struct question *a)
     struct reconcile *repair = s->repair;
     struct hearsay_bytes message = bytes_of(a->data, a->size);
     a->attempts++;
+    a->sent_at = s->is_connected ? turn->now : 0;
     if (s->is_connected) {
         links_send(turn, s->stream, message);
         a->due = turn->now + PATIENCE_FRAME_US;
@@ -228,6 +230,9 @@ static void dial(struct session *s, struct turn *turn)
 static bool repeat_late(struct session *s, struct turn *turn)
 {
     for (struct question *a = s->out; a != NULL; a = a->next) {
+        if (a->due <= turn->now && a->sent_at != 0) { /* on a slow link, earlier answers may still be arriving */
+            a->due = links_deadline(turn, s->stream, a->sent_at, PATIENCE_FRAME_US);
+        }
         if (a->due > turn->now) {
             continue;
         }
@@ -540,6 +545,7 @@ static bool heard_status(struct session *s, struct turn *turn, struct question *
     }
     s->paused_until = turn->now + turn_ms(m->retry_ms > 10000 ? 10000 : m->retry_ms);
     a->due = s->paused_until;
+    a->sent_at = 0;
     a->attempts -= a->attempts > 1;
     arm(s, turn);
     return true;

@@ -588,7 +588,7 @@ static bool keep_sync_alive(struct set_sync *s, struct turn *turn)
         faults_check_wait(&s->set->faults, turn, s->who->name, s->moved_at, &holder->report_at);
     }
 
-    bool has_timed_out = turn->now - s->heard_at > SILENCE_US || turn->now - s->moved_at > STANDSTILL_US;
+    bool has_timed_out = turn->now > links_deadline(turn, s->stream, s->heard_at, SILENCE_US) || turn->now - s->moved_at > STANDSTILL_US;
     if (has_timed_out || is_program_stuck(s->set, turn)) {
         turn->counters->drop_stream_timeout++;
         return false;

@@ -155,6 +155,16 @@ uint32_t conversation_start(struct streams *s, struct turn *turn, const struct p
     return conversation_ping(s, turn, purpose, target, 0, 0);
 }
 
+void conversation_on_progress(struct turn *turn, struct conversation *c, uint64_t bytes, uint64_t patience_us)
+{
+    bool catches_up = bytes >= (turn->now - c->moved_at) / LINKS_BYTE_US;
+    c->moved_at = catches_up ? turn->now : c->moved_at + bytes * LINKS_BYTE_US;
+
+    if (!c->is_ping && !c->is_held && c->moved_at + patience_us > c->timer.at) {
+        timers_set(turn->timers, &c->timer, c->moved_at + patience_us);
+    }
+}
+
 void conversation_exempt(struct streams *s, struct conversation *c)
 {
     *open_count_of(s, c) -= 1;

@@ -62,7 +62,8 @@ struct conversation {
     bool is_merged;                       /* in a heal: the first exchange is over */
     struct frames frames;                 /* of a link, whichever side has opened it */
     const struct link_listener *listener; /* of the frames; NULL until the first one arrived on an inbound link */
-    uint64_t queued, unsent;              /* bytes of frames in the outbox, and at the host */
+    uint64_t queued, unsent;              /* bytes in the outbox (without frames: of the request), and at the host */
+    uint64_t moved_at;                    /* see conversation_on_progress */
     bool was_full;                        /* the link was full, and resumes when it has room */
     bool has_frames, has_spoken;          /* it is a link; we need not send the label any more */
     bool is_inbound;
@@ -89,6 +90,8 @@ uint32_t conversation_start(struct streams *s, struct turn *turn, const struct p
 /* The same for a ping that ends at `until`. */
 uint32_t conversation_ping(struct streams *s, struct turn *turn, const struct purpose *purpose, const struct identity *target,
                            uint32_t sequence, uint64_t until);
+/* So many bytes have arrived or left. Each buys LINKS_BYTE_US, up to the present, and the deadline stays patience_us behind that. */
+void conversation_on_progress(struct turn *turn, struct conversation *c, uint64_t bytes, uint64_t patience_us);
 /* Keeps the stream open without a deadline. It no longer counts against streams_max. Any bytes go to the purpose's on_answer. */
 void conversation_hold(struct streams *s, struct turn *turn, struct conversation *c, const struct purpose *purpose);
 /* The open stream no longer counts against streams_max. The caller allows one for each living member and direction. */

@@ -18,7 +18,7 @@ static struct conversation *find_oldest(const struct streams *s)
 {
     struct conversation *oldest = NULL;
     for (struct conversation *c = s->first; c != NULL; c = c->next) {
-        if (is_from_non_member(c) && (oldest == NULL || c->timer.at < oldest->timer.at)) {
+        if (is_from_non_member(c) && (oldest == NULL || c->began_at < oldest->began_at)) {
             oldest = c;
         }
     }
@@ -47,7 +47,7 @@ static bool make_room(struct streams *s, struct turn *turn, const struct hearsay
         return false;
     }
 
-    bool had_time = oldest->timer.at + ASKS_US <= turn->now + turn_ms(turn->options->stream_timeout_ms);
+    bool had_time = oldest->began_at + ASKS_US <= turn->host_now;
     if (!had_time && count_from(s, &oldest->address) <= count_from(s, from) + 1) {
         return false;
     }

@@ -13,6 +13,8 @@
 #include "core/spread/packing.h"
 
 #define KEY_MISSING "no installed keys could decrypt the message: the cluster may have a newer key"
+#define REQUEST_USUAL_BYTES (64u << 10)
+#define REQUEST_BYTE_US 64 /* on a link of 128 kbit/s */
 
 void streams_start(struct streams *s, struct turn *turn)
 {
@@ -84,6 +86,8 @@ uint32_t streams_accept(struct streams *s, struct turn *turn, const struct hears
     }
     c->stage = STAGE_TALKING;
     c->is_open = true;
+    c->moved_at = turn->now;
+    c->began_at = turn->host_now;
     s->open_in++;
     turn->counters->streams_in++;
     timers_set(turn->timers, &c->timer, turn->now + turn_ms(o->stream_timeout_ms));
@@ -101,6 +105,7 @@ void streams_on_connected(struct streams *s, struct turn *turn, uint32_t id)
         return;
     }
     c->stage = STAGE_TALKING;
+    c->moved_at = turn->now;
     c->purpose->on_connected(s, turn, c);
 }
 
@@ -172,6 +177,7 @@ static void hear_bytes(struct streams *s, struct turn *turn, uint32_t id, struct
     }
     switch (stream_reader_feed(&c->reader, bytes)) {
     case STREAM_MORE:
+        conversation_on_progress(turn, c, bytes.size, turn_ms(turn->options->stream_timeout_ms));
         return;
     case STREAM_FRAMES:
         if (c->is_inbound && s->listener_count > 0 && !lifecycle_is_closed(turn->lifecycle) && turn_allows(turn, &c->address)) {
@@ -209,6 +215,36 @@ static void hear_bytes(struct streams *s, struct turn *turn, uint32_t id, struct
         }
     }
     buffer_deinit(&body);
+}
+
+/* The system takes up to about LINKS_WINDOW bytes at once, and does not tell when they arrive. So the answer to a large request gets the
+ * time that these need on a slow link. */
+static uint64_t answer_patience_us(const struct turn *turn, const struct conversation *c)
+{
+    uint64_t unseen = c->queued < LINKS_WINDOW ? c->queued : LINKS_WINDOW;
+    return turn_ms(turn->options->stream_timeout_ms) + (unseen > REQUEST_USUAL_BYTES ? (unseen - REQUEST_USUAL_BYTES) * REQUEST_BYTE_US : 0);
+}
+
+void streams_on_taken(struct streams *s, struct turn *turn, uint32_t id, size_t size)
+{
+    struct conversation *c = conversation_find(s, id);
+    if (c != NULL && c->has_frames) {
+        link_streams_on_taken(s, turn, id, size);
+    } else if (c != NULL && size > REQUEST_USUAL_BYTES) {
+        c->queued = size;
+        conversation_on_progress(turn, c, size, answer_patience_us(turn, c));
+    }
+}
+
+void streams_on_unsent(struct streams *s, struct turn *turn, uint32_t id, uint64_t size)
+{
+    struct conversation *c = conversation_find(s, id);
+    if (c != NULL && c->has_frames) {
+        link_streams_on_unsent(s, turn, id, size);
+    } else if (c != NULL && c->stage == STAGE_TALKING) {
+        conversation_on_progress(turn, c, size < c->unsent ? c->unsent - size : 0, answer_patience_us(turn, c));
+        c->unsent = size;
+    }
 }
 
 void streams_on_bytes(struct streams *s, struct turn *turn, uint32_t id, struct hearsay_bytes bytes)
