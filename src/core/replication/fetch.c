@@ -1,32 +1,27 @@
 /* SPDX-License-Identifier: MIT
  *
- * See fetch.h. Wants lie in a list; a few lines (streams to holders) each fetch one after the other of what their holder has.
+ * See fetch.h. A few lines (streams to sources) each keep a window of questions open, so that no value waits a round trip for the one
+ * before. Answers come in the order of the questions.
  */
 #include "core/replication/fetch.h"
 
+#include "core/replication/feeds.h"
 #include "core/replication/talk.h"
 #include "core/replication/intake.h"
 
-#define WANTS_MAX 1024
-#define OFFERS_AT_ONCE 16 /* of one input start a fetch each; the others wait for the timer, since each start walks through all wants */
-#define HOLDERS_MAX 4
+#define OFFERED_EVENTS_MAX 1024 /* in one input */
 #define UPLOADS_OF_ONE 2
-#define BUSY_US 300000u
-#define BUSY_TIMES 40
+#define BUSY_FIRST_US 10000u /* the pause after a refusal doubles from this … */
+#define BUSY_US 300000u      /* … to this */
+#define BUSY_TIMES 45
 #define LINE_DEBT_US 500000u
-
-struct fetch_want {
-    uint64_t id;
-    uint64_t retry_at;
-    uint32_t holders[HOLDERS_MAX]; /* slots */
-    uint8_t holder_count, tried;   /* tried: bits by holder */
-    uint8_t line;                  /* 1 + number of the line that fetches it */
-    uint8_t busy_times;
-    bool is_event;
-    unsigned how;
-};
-
-static void work(struct fetch *s, struct turn *turn);
+#define LINE_TURN_US 1000000u /* after this, a line makes room for a source that has none */
+#define LINE_WINDOW_FIRST (32u << 10)
+#define LINE_WINDOW_MAX (4u << 20)
+#define LINE_QUEUE_US 300000u /* answers that are so late, beyond three round trips, show that the link is full */
+#define QUESTION_BYTES 1024   /* a question takes at least so much of the window */
+#define DISK_PAUSE_US 10000u
+#define FED_US 1000000u
 
 void fetch_init(struct fetch *s, struct membership *membership, struct exchange *exchange, const struct fetch_listener *listener,
                 void *context)
@@ -36,84 +31,47 @@ void fetch_init(struct fetch *s, struct membership *membership, struct exchange 
 
 void fetch_deinit(struct fetch *s, const struct hearsay_allocator *memory)
 {
-    memory_free(memory, s->wants);
-    s->wants = NULL;
-    s->want_count = s->want_capacity = 0;
+    wants_deinit(&s->wants, memory);
 }
 
 /* ---- wanting ------------------------------------------------------------------------------------------------------------------ */
 
-static struct fetch_want *find_want(struct fetch *s, uint64_t id)
-{
-    for (uint32_t i = 0; i < s->want_count; i++) {
-        if (s->wants[i].id == id) {
-            return &s->wants[i];
-        }
-    }
-    return NULL;
-}
-
-static struct fetch_want *add_want(struct fetch *s, struct turn *turn, uint64_t id, bool is_event)
-{
-    if (s->want_count == s->want_capacity) {
-        struct fetch_want *wants =
-            s->want_capacity * 2 > WANTS_MAX ? NULL : memory_double(turn->memory, s->wants, &s->want_capacity, 16, sizeof *wants);
-        if (wants == NULL) {
-            turn->counters->drop_items_full++;
-            return NULL;
-        }
-        s->wants = wants;
-    }
-    s->wants[s->want_count] = (struct fetch_want){.id = id, .is_event = is_event};
-    return &s->wants[s->want_count++];
-}
-
-static void want(struct fetch *s, struct turn *turn, uint32_t slot, uint64_t id, bool is_event, unsigned how)
-{
-    struct fetch_want *w = find_want(s, id);
-    w = w == NULL ? add_want(s, turn, id, is_event) : w;
-    if (w == NULL) {
-        return;
-    }
-    w->how |= how;
-    for (uint8_t i = 0; i < w->holder_count; i++) {
-        if (w->holders[i] == slot) {
-            return;
-        }
-    }
-    if (w->holder_count == HOLDERS_MAX) {
-        return;
-    }
-    w->holders[w->holder_count++] = slot;
-    if (turn->offers <= OFFERS_AT_ONCE) {
-        work(s, turn);
-    } else {
-        timers_set(turn->timers, &s->timer, turn->now);
-    }
-}
-
 bool fetch_take_offer(struct turn *turn)
 {
-    bool has_room = turn->offers++ < WANTS_MAX;
+    bool has_room = turn->offers++ < OFFERED_EVENTS_MAX;
     turn->counters->drop_items_full += !has_room;
     return has_room;
 }
 
-static void drop_want(struct fetch *s, const struct fetch_want *w)
+/* A feed carries a writer's values in their order. If it fails, the rounds offer the rest again. */
+static bool comes_by_feed(const struct fetch *s, const struct turn *turn, const struct wanted *what)
 {
-    s->wants[w - s->wants] = s->wants[--s->want_count];
+    return turn->now < s->fed_until && what->origin == s->fed.origin && what->hlc > s->fed.hlc && what->size <= FEED_VALUE_MAX && what->how == 0;
 }
 
-void fetch_on_offer(struct fetch *s, struct turn *turn, uint32_t slot, uint64_t place, unsigned how)
+void fetch_on_offer(struct fetch *s, struct turn *turn, uint32_t slot, const struct wanted *what)
 {
-    if (fetch_take_offer(turn)) {
-        want(s, turn, slot, place, false, how);
+    if (!comes_by_feed(s, turn, what)) {
+        turn->counters->drop_items_full += !wants_add(&s->wants, turn->memory, slot, what);
+        timers_set(turn->timers, &s->timer, turn->now);
     }
 }
 
 void fetch_want_event(struct fetch *s, struct turn *turn, uint32_t slot, uint64_t id)
 {
-    want(s, turn, slot, id, true, 0);
+    fetch_on_offer(s, turn, slot, &(struct wanted){.id = id, .is_event = true});
+}
+
+void fetch_on_entry(struct fetch *s, struct turn *turn, uint64_t place, const struct hearsay_entry *entry, bool is_fed)
+{
+    struct want *w = wants_find(&s->wants, place);
+    if (w != NULL && (w->what.how & INTAKE_WANTS_RECEIPT) == 0) {
+        wants_drop_up_to(&s->wants, turn->memory, w, entry->version.hlc);
+    }
+    if (is_fed && entry->value.size >= EXCHANGE_PACKET_MAX) {
+        s->fed = entry->version;
+        s->fed_until = turn->now + FED_US;
+    }
 }
 
 static const struct member *holder(const struct fetch *s, uint32_t slot)
@@ -121,195 +79,220 @@ static const struct member *holder(const struct fetch *s, uint32_t slot)
     return slot == MEMBERS_NONE || slot == s->membership->members.self ? NULL : members_at(&s->membership->members, slot);
 }
 
-static bool is_up(const struct fetch *s, uint32_t slot)
-{
-    const struct member *member = holder(s, slot);
-    return member != NULL && member->identity != NULL && member->state == MESSAGE_STATE_ALIVE;
-}
-
 /* ---- fetching ------------------------------------------------------------------------------------------------------------------------ */
 
-/* A value that repair has found waits while repair owes more than this. An open line may run up a debt, so that lines are not dialled for
- * every value. */
-static uint64_t ready_at(const struct fetch *s, const struct fetch_want *w, uint64_t debt_us)
+/* When the queue may be asked for. Values wait while our disk lags, and those that repair has found also while repair is in debt. An open
+ * line may run up more debt, so that lines are not dialled for every value. */
+static uint64_t ready_at(const struct fetch *s, const struct turn *turn, const struct want_source *source, enum want_queue queue)
 {
-    bool is_paced = (w->how & INTAKE_FROM_REPAIR) != 0 && s->exchange->pace.free_at > w->retry_at + debt_us;
-    return is_paced ? s->exchange->pace.free_at - debt_us : w->retry_at;
+    uint64_t debt_us = source->stream != 0 ? LINE_DEBT_US : LINE_DEBT_US / 2;
+    if (wants_first(source, queue) == NULL) {
+        return UINT64_MAX;
+    }
+    if (queue != WANTS_URGENT && batches_is_half_full(&s->exchange->replica->batches)) {
+        return turn->now + DISK_PAUSE_US;
+    }
+
+    bool is_paced = queue == WANTS_REPAIR && s->exchange->pace.free_at > source->retry_at + debt_us;
+    return is_paced ? s->exchange->pace.free_at - debt_us : source->retry_at;
 }
 
-static struct fetch_want *want_of_line(struct fetch *s, uint32_t number)
+static struct want_offer *next_offer(const struct fetch *s, const struct turn *turn, const struct want_source *source)
 {
-    for (uint32_t i = 0; i < s->want_count; i++) {
-        if (s->wants[i].line == number + 1) {
-            return &s->wants[i];
+    for (enum want_queue queue = 0; queue < WANTS_ASKED; queue++) {
+        if (ready_at(s, turn, source, queue) <= turn->now) {
+            return wants_first(source, queue);
         }
     }
     return NULL;
 }
 
-/* Something that this member has, that nobody fetches, and whose time has come. */
-static struct fetch_want *next_for(struct fetch *s, const struct turn *turn, uint32_t slot)
+/* An offer does not tell the size of an event, so we expect that of the last one. */
+static void ask(struct fetch *s, struct turn *turn, struct want_offer *offer)
 {
-    for (uint32_t i = 0; i < s->want_count; i++) {
-        struct fetch_want *w = &s->wants[i];
-        for (uint8_t h = 0; h < w->holder_count && w->line == 0 && ready_at(s, w, LINE_DEBT_US) <= turn->now; h++) {
-            if (w->holders[h] == slot && (w->tried >> h & 1) == 0) {
-                return w;
-            }
-        }
-    }
-    return NULL;
-}
-
-static void ask(struct fetch *s, struct turn *turn, uint32_t number, struct fetch_want *wanted)
-{
-    struct fetch_line *l = &s->lines[number];
+    const struct wanted *what = &offer->want->what;
     uint8_t bytes[STORE_MESSAGE_HEAD_BYTES + 16];
     struct writer w = writer_of(bytes, sizeof bytes);
     struct store_message_head head = exchange_head(s->exchange, turn, STORE_MESSAGE_FETCH);
-    wanted->line = (uint8_t)(number + 1);
-    l->is_asking = true;
-    l->due = turn->now + turn_ms(turn->options->stream_timeout_ms);
+    uint32_t size = what->is_event ? offer->source->event_bytes : what->size;
+    wants_ask(offer, turn->now, size > QUESTION_BYTES ? size : QUESTION_BYTES);
+
     store_message_put_head(&w, &head);
-    store_message_put_numbers(&w, wanted->is_event ? STORE_MESSAGE_IDS : STORE_MESSAGE_WANTED_KEYS, &wanted->id, 1);
-    links_send(turn, l->stream, writer_bytes(&w));
+    store_message_put_numbers(&w, what->is_event ? STORE_MESSAGE_IDS : STORE_MESSAGE_WANTED_KEYS, &what->id, 1);
+    links_send(turn, offer->source->stream, writer_bytes(&w));
 }
 
-/* This holder will not do (for now): the next one, or later, or never. */
-static void pass_over(struct fetch *s, const struct turn *turn, struct fetch_want *w, uint32_t slot, bool is_busy)
+static void hang_up(struct fetch *s, struct turn *turn, struct want_source *source)
 {
-    w->line = 0;
-    for (uint8_t h = 0; h < w->holder_count; h++) {
-        w->tried |= (uint8_t)(w->holders[h] == slot ? 1u << h : 0);
+    if (source->stream != 0) {
+        links_close(turn, source->stream);
+        s->lines--;
     }
-    w->busy_times += is_busy;
-    if (w->tried != (1u << w->holder_count) - 1) {
-        return;
+    source->stream = 0;
+    source->is_connected = false;
+}
+
+/* The other holders are asked instead. Whoever offers something again is asked again. */
+static void give_up_on(struct fetch *s, struct turn *turn, struct want_source *source)
+{
+    hang_up(s, turn, source);
+    wants_drop_queued(&s->wants, turn->memory, source);
+    source->refusals = 0;
+}
+
+static void dial(struct fetch *s, struct turn *turn, struct want_source *source)
+{
+    source->stream = links_open(turn, MESSAGE_STORE, holder(s, source->slot)->identity);
+    source->dialled_at = source->heard_at = turn->now;
+    if (source->window == 0) {
+        source->window = source->event_bytes = LINE_WINDOW_FIRST;
     }
-    if (w->busy_times > 0 && w->busy_times < BUSY_TIMES) {
-        w->tried = 0;
-        w->retry_at = turn->now + BUSY_US;
+    if (source->stream == 0) {
+        source->retry_at = turn->now + BUSY_US;
     } else {
-        drop_want(s, w); /* whoever offers it again is asked again */
+        s->lines++;
     }
 }
 
-static void hang_up(struct fetch *s, struct turn *turn, uint32_t number, bool tells_node)
+static uint64_t line_deadline(const struct turn *turn, const struct want_source *source)
 {
-    struct fetch_line *l = &s->lines[number];
-    struct fetch_want *w = want_of_line(s, number);
-    if (w != NULL) {
-        pass_over(s, turn, w, l->slot, false);
-    }
-    if (tells_node) {
-        links_close(turn, l->stream);
-    }
-    *l = (struct fetch_line){.stream = 0};
+    return links_deadline(turn, source->stream, source->heard_at, turn_ms(turn->options->stream_timeout_ms) + turn->far_us);
 }
 
-static void dial(struct fetch *s, struct turn *turn, struct fetch_line *l)
+static bool is_hopeless(const struct fetch *s, const struct turn *turn, const struct want_source *source)
 {
-    for (uint32_t i = 0; i < s->want_count; i++) {
-        struct fetch_want *w = &s->wants[i];
-        for (uint8_t h = 0; h < w->holder_count && w->line == 0 && ready_at(s, w, LINE_DEBT_US / 2) <= turn->now; h++) {
-            bool has_line = false;
-            for (uint32_t k = 0; k < FETCH_LINES; k++) {
-                has_line = has_line || (s->lines[k].stream != 0 && s->lines[k].slot == w->holders[h]);
-            }
-            const struct member *member = holder(s, w->holders[h]);
-            if (has_line || (w->tried >> h & 1) != 0 || member == NULL || member->identity == NULL) {
-                continue;
-            }
-            *l = (struct fetch_line){.slot = w->holders[h], .due = turn->now + turn_ms(turn->options->stream_timeout_ms)};
-            l->stream = links_open(turn, MESSAGE_STORE, member->identity);
+    if (source->stream != 0) {
+        return line_deadline(turn, source) <= turn->now || source->refusals >= BUSY_TIMES;
+    }
+    const struct member *member = holder(s, source->slot);
+    return member == NULL || member->identity == NULL || !members_is_living(&s->membership->members, source->slot);
+}
+
+/* Does something wait that none of the open lines can bring? */
+static bool is_line_needed(const struct fetch *s, const struct turn *turn)
+{
+    for (const struct want_source *source = s->wants.sources; source != NULL && s->lines == FETCH_LINES; source = source->next) {
+        const struct want_offer *next = source->stream == 0 ? next_offer(s, turn, source) : NULL;
+        bool is_served = next == NULL;
+        for (unsigned i = 0; i < WANT_OFFERS && !is_served; i++) {
+            is_served = next->want->offers[i].source != NULL && next->want->offers[i].source->stream != 0;
+        }
+        if (!is_served) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void fill_window(struct fetch *s, struct turn *turn, struct want_source *source)
+{
+    uint32_t paced = turn->options->repair_bytes_per_second / 8;
+    for (struct want_offer *offer; source->awaited_bytes < source->window && (offer = next_offer(s, turn, source)) != NULL;) {
+        if ((offer->want->what.how & INTAKE_FROM_REPAIR) != 0 && source->awaited_bytes >= paced) {
             return;
         }
+        if (comes_by_feed(s, turn, &offer->want->what)) {
+            wants_drop_offer(&s->wants, turn->memory, offer);
+        } else {
+            ask(s, turn, offer);
+        }
     }
 }
 
-/* Every line that is free fetches on or hangs up, every unused one is dialled if it would help. */
+/* Each connected line asks on, or hangs up. If a line is needed elsewhere, the first that has had its turn stops asking. */
+static void serve_lines(struct fetch *s, struct turn *turn)
+{
+    bool needs_line = is_line_needed(s, turn);
+    for (struct want_source *source = s->wants.sources, *next; source != NULL; source = next) {
+        next = source->next;
+        if (!source->is_connected) {
+            continue;
+        }
+
+        if (needs_line && source->heard_at > source->dialled_at + source->round_trip_us + LINE_TURN_US) {
+            needs_line = false;
+        } else {
+            fill_window(s, turn, source);
+        }
+        if (source->awaited_bytes == 0) {
+            hang_up(s, turn, source);
+            wants_move_last(&s->wants, source);
+        }
+    }
+}
+
+static uint64_t next_work_at(const struct fetch *s, const struct turn *turn, const struct want_source *source)
+{
+    uint64_t at = source->stream != 0 ? line_deadline(turn, source) : turn->now + BUSY_US;
+    for (enum want_queue queue = 0; queue < WANTS_ASKED; queue++) {
+        uint64_t ready = ready_at(s, turn, source, queue);
+        at = ready > turn->now && ready < at ? ready : at;
+    }
+    return at;
+}
+
 static void work(struct fetch *s, struct turn *turn)
 {
-    uint64_t at = UINT64_MAX;
-    for (uint32_t i = 0; i < FETCH_LINES; i++) {
-        struct fetch_line *l = &s->lines[i];
-        if (l->stream != 0 && l->due <= turn->now) {
-            hang_up(s, turn, i, true);
+    for (struct want_source *source = s->wants.sources; source != NULL; source = source->next) {
+        if (is_hopeless(s, turn, source)) {
+            give_up_on(s, turn, source);
         }
-        if (l->stream != 0 && l->is_connected && !l->is_asking) {
-            struct fetch_want *w = next_for(s, turn, l->slot);
-            if (w != NULL) {
-                ask(s, turn, i, w);
-            } else {
-                hang_up(s, turn, i, true);
-            }
-        }
-        if (l->stream == 0) {
-            dial(s, turn, l);
-        }
-        at = l->stream != 0 && l->due < at ? l->due : at;
     }
-    for (uint32_t i = 0; i < s->want_count; i++) {
-        uint64_t ready = ready_at(s, &s->wants[i], LINE_DEBT_US / 2), due = ready > turn->now ? ready : turn->now + BUSY_US;
-        at = s->wants[i].line == 0 && due < at ? due : at;
+    serve_lines(s, turn);
+    wants_tidy(&s->wants, turn->memory);
+
+    uint64_t at = UINT64_MAX;
+    for (struct want_source *source = s->wants.sources; source != NULL; source = source->next) {
+        if (s->lines < FETCH_LINES && source->stream == 0 && next_offer(s, turn, source) != NULL && !is_hopeless(s, turn, source)) {
+            dial(s, turn, source);
+        }
+        uint64_t due = next_work_at(s, turn, source);
+        at = due < at ? due : at;
     }
     if (at == UINT64_MAX) {
         timers_cancel(turn->timers, &s->timer);
     } else {
-        timers_set(turn->timers, &s->timer, at > turn->now ? at : turn->now + 1000);
+        timers_set(turn->timers, &s->timer, at);
     }
 }
 
 void fetch_on_timer(struct fetch *s, struct turn *turn)
 {
-    for (uint32_t i = s->want_count; i-- > 0;) { /* holders that are gone */
-        struct fetch_want *w = &s->wants[i];
-        bool is_hopeless = w->line == 0;
-        for (uint8_t h = 0; h < w->holder_count; h++) {
-            is_hopeless = is_hopeless && !is_up(s, w->holders[h]);
-        }
-        if (is_hopeless) {
-            drop_want(s, w);
-        }
-    }
     work(s, turn);
 }
 
-static uint32_t line_of(const struct fetch *s, uint32_t stream)
+static struct want_source *source_of_line(const struct fetch *s, uint32_t stream)
 {
-    uint32_t i = 0;
-    while (i < FETCH_LINES && (stream == 0 || s->lines[i].stream != stream)) {
-        i++;
+    struct want_source *source = stream == 0 ? NULL : s->wants.sources;
+    while (source != NULL && source->stream != stream) {
+        source = source->next;
     }
-    return i;
+    return source;
 }
 
 bool fetch_on_connected(struct fetch *s, struct turn *turn, uint32_t stream)
 {
-    uint32_t number = line_of(s, stream);
-    if (number == FETCH_LINES) {
+    struct want_source *source = source_of_line(s, stream);
+    if (source == NULL) {
         return false;
     }
-    s->lines[number].is_connected = true;
+    source->is_connected = true;
+    source->heard_at = turn->now;
+    source->round_trip_us = turn->now - source->dialled_at;
     work(s, turn);
     return true;
 }
 
 bool fetch_on_closed(struct fetch *s, struct turn *turn, uint32_t stream)
 {
-    uint32_t number = line_of(s, stream);
+    struct want_source *source = source_of_line(s, stream);
     for (uint32_t i = 0; i < FETCH_UPLOADS; i++) {
         s->uploads[i].stream = s->uploads[i].stream == stream ? 0 : s->uploads[i].stream;
     }
-    if (number == FETCH_LINES) {
+    if (source == NULL) {
         return false;
     }
-    struct fetch_line *l = &s->lines[number];
-    struct fetch_want *w = l->is_asking ? NULL : next_for(s, turn, l->slot);
-    if (w != NULL) { /* it cannot even be reached */
-        pass_over(s, turn, w, l->slot, false);
-    }
-    hang_up(s, turn, number, false);
+    give_up_on(s, turn, source);
     work(s, turn);
     return true;
 }
@@ -324,16 +307,13 @@ static void hear_entries(struct fetch *s, struct turn *turn, uint32_t slot, stru
     }
 }
 
-/* What was sent is heard; afterwards the wish is fulfilled, or somebody else is asked. */
-static void hear_item(struct fetch *s, struct turn *turn, uint32_t slot, struct fetch_want w, const struct store_message *m)
+/* Returns false if the holder has sent something else than the event. */
+static bool hear_item(struct fetch *s, struct turn *turn, uint32_t slot, struct wanted w, const struct store_message *m)
 {
     struct reader sections = m->sections, body;
     enum store_message_section_type type;
     struct fetch_body event = {.kind = 0};
     bool is_sound = true;
-    if (!w.is_event) {
-        drop_want(s, find_want(s, w.id)); /* a value that is too large for an answer is offered again */
-    }
     while (store_message_next_section(&sections, &type, &body)) {
         if (type == STORE_MESSAGE_ENTRIES && !w.is_event) {
             pace_charge(&s->exchange->pace, turn, (w.how & INTAKE_FROM_REPAIR) != 0 ? reader_left(&body) : 0, 0);
@@ -347,48 +327,84 @@ static void hear_item(struct fetch *s, struct turn *turn, uint32_t slot, struct 
             is_sound = s->listener->on_event(s->context, turn, slot, w.id, &event);
         }
     }
-    if (w.is_event && is_sound) {
-        drop_want(s, find_want(s, w.id));
-    } else if (w.is_event) {
-        pass_over(s, turn, find_want(s, w.id), slot, false);
+    return is_sound;
+}
+
+/* The window grows while answers come promptly. On a full link it shrinks, so that other holders can take over the rest. */
+static void adapt_window(struct want_source *source, const struct turn *turn, const struct want *w, uint32_t size)
+{
+    if (turn->now - w->asked_at < 3 * source->round_trip_us + LINE_QUEUE_US) {
+        source->window = source->window + 3 * size < LINE_WINDOW_MAX ? source->window + 3 * size : LINE_WINDOW_MAX;
+    } else {
+        source->window = source->window > size / 2 + QUESTION_BYTES ? source->window - size / 2 : QUESTION_BYTES;
+    }
+    if (w->what.is_event) {
+        source->event_bytes = size;
+    }
+    source->refusals = 0;
+}
+
+static void back_off(struct want_source *source, const struct turn *turn, const struct want *w)
+{
+    if (w->asked_at >= source->retry_at) { /* the questions of one window count once */
+        source->retry_at = turn->now + (source->refusals < 5 ? BUSY_FIRST_US << source->refusals : BUSY_US);
+        source->refusals++;
     }
 }
 
 void fetch_on_item(struct fetch *s, struct turn *turn, uint32_t stream, const struct store_message *m)
 {
-    uint32_t number = line_of(s, stream);
-    if (number == FETCH_LINES || !s->lines[number].is_asking) {
+    struct want_source *source = source_of_line(s, stream);
+    struct want_offer *offer = source == NULL ? NULL : wants_first(source, WANTS_ASKED);
+    if (offer == NULL) {
         return;
     }
-    struct fetch_line *l = &s->lines[number];
-    struct fetch_want *w = want_of_line(s, number);
-    l->is_asking = false;
-    if (w != NULL && m->has_status) {
-        pass_over(s, turn, w, l->slot, m->status == STORE_MESSAGE_BUSY);
-    } else if (w != NULL) {
-        hear_item(s, turn, l->slot, *w, m);
+
+    struct want *w = offer->want;
+    source->heard_at = turn->now;
+    if (m->has_status && m->status == STORE_MESSAGE_BUSY) {
+        back_off(source, turn, w);
+        wants_requeue(w);
+    } else if (m->has_status || !hear_item(s, turn, source->slot, w->what, m)) {
+        wants_drop_offer(&s->wants, turn->memory, offer);
+    } else {
+        adapt_window(source, turn, w, (uint32_t)reader_left(&m->sections));
+        wants_requeue(w);
+        wants_drop_up_to(&s->wants, turn->memory, w, w->asked_hlc); /* a version that was offered meanwhile stays wanted */
     }
     work(s, turn);
 }
 
 void fetch_forget_slot(struct fetch *s, struct turn *turn, uint32_t slot)
 {
-    for (uint32_t i = 0; i < s->want_count; i++) {
-        for (uint8_t h = 0; h < s->wants[i].holder_count; h++) {
-            s->wants[i].holders[h] = s->wants[i].holders[h] == slot ? MEMBERS_NONE : s->wants[i].holders[h];
-        }
-    }
-    for (uint32_t i = 0; i < FETCH_LINES; i++) {
-        if (s->lines[i].stream != 0 && s->lines[i].slot == slot) {
-            hang_up(s, turn, i, true);
-        }
+    struct want_source *source = wants_find_source(&s->wants, slot);
+    if (source != NULL) {
+        give_up_on(s, turn, source);
+        source->slot = MEMBERS_NONE;
+        timers_set(turn->timers, &s->timer, turn->now);
     }
 }
 
 /* ---- uploading ----------------------------------------------------------------------------------------------------------------------- */
 
+/* A fetch does not say why it asks. Gossip has finished with the entries of sealed epochs, so only repair asks for those. */
+static bool is_for_repair(const struct fetch *s, const struct entry *entry)
+{
+    return entry != NULL && merkle_epoch_of(entry_moment(entry)) <= s->exchange->replica->store.merkle.horizon;
+}
+
+bool fetch_hands_over(const struct fetch *s)
+{
+    for (uint32_t i = 0; i < FETCH_UPLOADS; i++) {
+        if (s->uploads[i].stream != 0 && s->uploads[i].is_own_news) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Notes the upload that begins on this stream. False: as many get this already as may. An upload lasts until the next on its stream. */
-static bool may_upload(struct fetch *s, uint32_t stream, uint64_t id)
+static bool may_upload(struct fetch *s, uint32_t stream, uint64_t id, const struct entry *entry)
 {
     uint32_t free_place = FETCH_UPLOADS, count = 0;
     for (uint32_t i = 0; i < FETCH_UPLOADS; i++) {
@@ -399,11 +415,13 @@ static bool may_upload(struct fetch *s, uint32_t stream, uint64_t id)
             count += s->uploads[i].id == id;
         }
     }
-    if (free_place == FETCH_UPLOADS || count >= UPLOADS_OF_ONE) {
+    bool is_small = entry != NULL && entry->value_size <= FEED_VALUE_MAX; /* sending it takes hardly longer than refusing */
+    if (free_place == FETCH_UPLOADS || (count >= UPLOADS_OF_ONE && !is_small)) {
         return false;
     }
     s->uploads[free_place].id = id;
     s->uploads[free_place].stream = stream;
+    s->uploads[free_place].is_own_news = entry != NULL && entry->origin == s->exchange->replica->origin && !is_for_repair(s, entry);
     return true;
 }
 
@@ -443,12 +461,6 @@ static void upload_event(struct fetch *s, struct turn *turn, uint32_t stream, ui
     buffer_deinit(&bytes);
 }
 
-/* A fetch does not say why it asks. Gossip has finished with the entries of sealed epochs, so only repair asks for those. */
-static bool is_for_repair(const struct fetch *s, const struct entry *entry)
-{
-    return entry != NULL && merkle_epoch_of(entry_moment(entry)) <= s->exchange->replica->store.merkle.horizon;
-}
-
 static void upload_entry(struct fetch *s, struct turn *turn, uint32_t peer, uint32_t stream, const struct entry *entry)
 {
     struct talk t;
@@ -484,13 +496,13 @@ void fetch_on_fetch(struct fetch *s, struct turn *turn, uint32_t peer, uint32_t 
         struct fetch_body event = type == STORE_MESSAGE_IDS ? s->listener->find_event(s->context, turn, id) : (struct fetch_body){.kind = 0};
         if (entry == NULL && event.bytes.size == 0) {
             refuse(s, turn, stream, STORE_MESSAGE_NOT_FOUND);
-        } else if ((is_for_repair(s, entry) && s->exchange->pace.free_at > turn->now + PACE_DEBT_MAX_US) || !may_upload(s, stream, id)) {
+        } else if ((is_for_repair(s, entry) && s->exchange->pace.free_at > turn->now + PACE_DEBT_MAX_US) || !may_upload(s, stream, id, entry)) {
             refuse(s, turn, stream, STORE_MESSAGE_BUSY);
         } else if (entry != NULL) {
             upload_entry(s, turn, peer, stream, entry);
         } else {
             upload_event(s, turn, stream, id, &event);
         }
-        return; /* a peer asks for one item at a time */
+        return; /* each question names one item */
     }
 }

@@ -3,12 +3,13 @@
  * What is larger than a packet: announced by an eight-byte number, fetched over a stream from one that has it, and announced further (as
  * Bitcoin's inv and getdata do). Large values of the store are known by the place of their key, large events by a keyed hash of their bytes
  * (large_events.h); every hearsay node fetches, with or without a store. Who is busy, slow or does not have it after all is passed over for
- * another holder; nobody uploads one thing to more than two at once. Holders are members, known by their slots.
+ * another holder; nobody uploads one large thing to more than two at once. Holders are members, known by their slots.
  */
 #ifndef HEARSAY_REPLICATION_FETCH_H
 #define HEARSAY_REPLICATION_FETCH_H
 
 #include "core/replication/exchange.h"
+#include "core/replication/wants.h"
 #include "core/wire/serf_message.h"
 
 #define FETCH_LINES 4
@@ -20,15 +21,6 @@ struct fetch_body {
     uint8_t kind;
     struct hearsay_bytes bytes;
     struct serf_stamp stamp; /* of a large event; number 0 = none */
-};
-
-struct fetch_want;
-
-/* A stream to a holder, on which one thing after the other is fetched. */
-struct fetch_line {
-    uint32_t slot, stream; /* stream 0: not in use */
-    bool is_connected, is_asking;
-    uint64_t due;
 };
 
 /* Takes what was fetched, and finds the events that others fetch. */
@@ -45,12 +37,14 @@ struct fetch {
     struct exchange *exchange; /* of the store; NULL: we hold none */
     const struct fetch_listener *listener;
     void *context;
-    struct fetch_want *wants;
-    uint32_t want_count, want_capacity;
-    struct fetch_line lines[FETCH_LINES];
+    struct wants wants;
+    uint32_t lines; /* streams to sources */
+    struct hearsay_entry_version fed; /* of the last large value that a feed has brought */
+    uint64_t fed_until;               /* the feed is expected to bring later values of that writer until then */
     struct {
         uint64_t id;
         uint32_t stream;
+        bool is_own_news; /* a write of this node that no other may have yet */
     } uploads[FETCH_UPLOADS];
     struct timer timer;
 };
@@ -59,8 +53,12 @@ void fetch_init(struct fetch *s, struct membership *membership, struct exchange 
                 void *context);
 void fetch_deinit(struct fetch *s, const struct hearsay_allocator *memory);
 
-/* The member has this version of the key at this place, whose value is too large for the message. how: goes to on_entries. */
-void fetch_on_offer(struct fetch *s, struct turn *turn, uint32_t slot, uint64_t place, unsigned how);
+/* The member has this version of the key at this place, whose value is too large for the message. */
+void fetch_on_offer(struct fetch *s, struct turn *turn, uint32_t slot, const struct wanted *what);
+/* This version has arrived whole, so it need not be fetched. is_fed: it came through a feed (feeds.h). */
+void fetch_on_entry(struct fetch *s, struct turn *turn, uint64_t place, const struct hearsay_entry *entry, bool is_fed);
+/* Is a member fetching a fresh write of this node? A leaving node waits for that. */
+bool fetch_hands_over(const struct fetch *s);
 /* The member holds this large event, which we lack. */
 void fetch_want_event(struct fetch *s, struct turn *turn, uint32_t slot, uint64_t id);
 /* peer: of the store, or PEERS_NONE; only those are given values. */
@@ -73,7 +71,7 @@ bool fetch_on_closed(struct fetch *s, struct turn *turn, uint32_t stream);
 /* The slot means nothing any more. */
 void fetch_forget_slot(struct fetch *s, struct turn *turn, uint32_t slot);
 
-/* Counts an offer of this input. False if it has made more than the list of wants holds; the holder offers the rest again. */
+/* Counts an offered event of this input. False if it has offered too many; the holder offers the rest again. */
 bool fetch_take_offer(struct turn *turn);
 
 #endif

@@ -32,6 +32,7 @@ struct peer {
     bool is_free;                   /* nobody has this number */
     bool is_foreign;                /* it has another store_secret: its tree cannot be compared with ours */
     bool is_in_memory;              /* its last receipt said that it has no disk */
+    bool is_pipelined;              /* as its last standing said */
     struct standing_peer standing;
     uint64_t busy_until;            /* attended time; it asked for patience */
     struct peer_traffic traffic;
@@ -66,6 +67,7 @@ void peers_note_line(struct peers *p, uint32_t peer, uint64_t purge_hlc);
 void peers_note_beacon(struct peers *p, uint32_t peer, const struct store_message_beacon *beacon);
 void peers_note_foreign(struct peers *p, uint32_t peer, bool is_foreign);
 void peers_note_in_memory(struct peers *p, uint32_t peer, bool is_in_memory);
+void peers_note_pipelined(struct peers *p, uint32_t peer, bool is_pipelined);
 /* Its root of this epoch equals ours. */
 void peers_note_equal(struct peers *p, uint32_t peer, uint32_t epoch);
 /* An older root of ours differs from its. Returns for how many epochs in a row that was so, since peers_clear_odd_roots. */

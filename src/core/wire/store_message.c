@@ -177,6 +177,7 @@ static bool get_standing(struct reader r, struct store_message *out)
     s->is_question = (flags & 1) != 0;
     s->is_established = (flags & 2) != 0;
     s->has_early_entries = (flags & 4) != 0;
+    s->is_pipelined = (flags & 8) != 0;
     s->completeness = reader_u8(&r);
     s->since_ms = reader_u64(&r);
     s->keys = reader_varint(&r);
@@ -373,7 +374,8 @@ void store_message_put_beacon(struct writer *w, const struct store_message_beaco
 void store_message_put_standing(struct writer *w, const struct store_message_standing *standing)
 {
     size_t begun = store_message_begin(w, STORE_MESSAGE_STANDING);
-    writer_u8(w, (uint8_t)(standing->is_question | standing->is_established << 1 | standing->has_early_entries << 2));
+    writer_u8(w, (uint8_t)(standing->is_question | standing->is_established << 1 | standing->has_early_entries << 2 |
+                           standing->is_pipelined << 3));
     writer_u8(w, standing->completeness);
     store_message_put_u64(w, standing->since_ms);
     store_message_put_varint(w, standing->keys);
