@@ -246,6 +246,30 @@ static void start_filled(struct story *c, unsigned count)
     live(c, seconds(3));
 }
 
+static void expect_copy_within(struct story *c, span time, size_t rows, size_t row_bytes, uint32_t bytes_per_second)
+{
+    prepare(c, 2, rows, UINT64_MAX);
+    start(c, 2);
+    latency(c, ms(50), 0);
+    story_world(c)->options.link.bytes_per_second = bytes_per_second;
+    fill(&programs[0]);
+    for (struct program *p = programs; p < programs + program_count; p++) {
+        p->table.padding = row_bytes;
+        open_set(p);
+    }
+    expect_equal_within(c, time);
+}
+
+STORY(rows_fill_a_distant_link)
+{
+    expect_copy_within(c, seconds(5), 1000, 20000, 12500000);
+}
+
+STORY(a_large_row_crosses_a_slow_link)
+{
+    expect_copy_within(c, seconds(20), 1, 1000000, 75000);
+}
+
 /* Each position has three replicas. The ranges end inside buckets, and the sums have different sizes. */
 static void divide_into_shards(void)
 {

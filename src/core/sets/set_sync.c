@@ -16,10 +16,14 @@
 #define CALL_AGAIN_US 100000U
 #define STEPS_AT_ONCE 2 /* steps in one instant; this bounds the work for a peer that does not wait for answers */
 #define KEEPALIVE_US 2000000u
-#define SILENCE_US 10000000u     /* a sync ends after this long without any message */
-#define REQUEST_US 60000000u     /* the longest wait for one answer of our program */
-#define STANDSTILL_US 600000000u /* the longest wait for one turn of the peer */
-#define PAUSE_US 50000u          /* the longest pause between two syncs */
+#define SILENCE_US 10000000u        /* a sync ends after this long without any message */
+#define REQUEST_US 60000000u        /* the longest wait for one answer of our program */
+#define STANDSTILL_US 600000000u    /* the longest wait for one turn of the peer */
+#define PAUSE_US 50000u             /* the longest pause between two syncs */
+#define ROWS_AHEAD 32               /* messages of rows that may wait to be merged … */
+#define ROWS_AHEAD_BYTES (2u << 20) /* … as long as they hold less than this */
+
+static const uint8_t sync_flags = SET_MESSAGE_QUEUES_ROWS;
 
 enum sync_state { SYNC_DIALS, SYNC_WORKS, SYNC_ASKS, SYNC_LISTENS, SYNC_AWAITS_MERGE };
 
@@ -43,6 +47,11 @@ struct set_sync {
     struct hearsay_set_request request;
     struct trial trial;
     struct shipment shipment;
+    bool peer_queues_rows;
+    uint32_t rows_sent, rows_merged, unmerged_sizes[ROWS_AHEAD], unmerged_bytes; /* of our messages of rows */
+    bool has_step;
+    struct hearsay_step step; /* of the comparison; it may have to wait until our rows are merged */
+    struct buffer queued;     /* bodies of rows that came during a merge, each behind its size */
     struct buffer out, received;
     struct hearsay_row merging[SHIPMENT_ROWS]; /* point into `received` */
 };
@@ -82,6 +91,7 @@ static void destroy_sync(struct set_sync *s)
     hearsay_comparison_destroy(s->comparison);
     shipment_deinit(&s->shipment);
     buffer_deinit(&s->out);
+    buffer_deinit(&s->queued);
     buffer_deinit(&s->received);
     memory_free(&s->set->sums->memory, s);
 }
@@ -174,11 +184,53 @@ static bool count_if_error(struct turn *turn, hearsay_err err)
     return err == HEARSAY_OK;
 }
 
+static hearsay_err on_set_rows(struct set_sync *s, struct hearsay_bytes body)
+{
+    size_t count = 0;
+    buffer_clear(&s->received);
+    if (!buffer_append(&s->received, body.data, body.size)) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+
+    struct reader r = reader_of(buffer_bytes(&s->received));
+    do {
+        struct hearsay_row *row = &s->merging[count];
+        if (count++ == SHIPMENT_ROWS || !set_message_get_row(&r, &row->position, &row->content)) {
+            return HEARSAY_ERR_MALFORMED;
+        }
+        if (!range_has(s->range, row->position) || row->content.size > HEARSAY_ROW_MAX) {
+            return HEARSAY_ERR_MALFORMED;
+        }
+    } while (reader_left(&r) > 0);
+
+    s->set->stats.rows_in += count;
+    ask_program(s, (struct hearsay_set_request){.type = HEARSAY_SET_MERGE, .rows = s->merging, .count = count});
+    return HEARSAY_OK;
+}
+
+static hearsay_err merge_queued_rows(struct set_sync *s)
+{
+    struct reader r = reader_of(buffer_bytes(&s->queued));
+    uint32_t size = reader_u32(&r);
+    hearsay_err err = on_set_rows(s, reader_take(&r, size));
+
+    s->queued.size = reader_left(&r);
+    memmove(s->queued.data, r.at, s->queued.size);
+    return err;
+}
+
 static bool compare_further(struct set_sync *s, struct turn *turn)
 {
-    struct hearsay_step next;
-    if (!count_if_error(turn, hearsay_comparison_next(s->comparison, &next))) {
+    if (!s->has_step && !count_if_error(turn, hearsay_comparison_next(s->comparison, &s->step))) {
         return false;
+    }
+
+    /* The peer's turn begins only when it has merged all our rows. */
+    struct hearsay_step next = s->step;
+    s->has_step = s->rows_sent != s->rows_merged && next.type != HEARSAY_STEP_LIST && next.type != HEARSAY_STEP_FOUND;
+    if (s->has_step) {
+        s->state = SYNC_AWAITS_MERGE;
+        return true;
     }
 
     switch (next.type) {
@@ -200,12 +252,21 @@ static bool compare_further(struct set_sync *s, struct turn *turn)
 
 static bool work_once(struct set_sync *s, struct turn *turn)
 {
+    if (s->queued.size > 0) {
+        return count_if_error(turn, merge_queued_rows(s));
+    }
+    if (s->rows_sent - s->rows_merged >= (s->peer_queues_rows ? ROWS_AHEAD : 1) || s->unmerged_bytes >= ROWS_AHEAD_BYTES) {
+        s->state = SYNC_AWAITS_MERGE;
+        return true;
+    }
+
     struct set_message rows = {.kind = SET_MESSAGE_ROWS};
     struct hearsay_set_request reading = {.type = HEARSAY_SET_READ};
     size_t count = shipment_next(&s->shipment, &rows.body);
     if (count > 0) {
         s->set->stats.rows_out += count;
-        s->state = SYNC_AWAITS_MERGE;
+        s->unmerged_sizes[s->rows_sent++ % ROWS_AHEAD] = (uint32_t)rows.body.size;
+        s->unmerged_bytes += (uint32_t)rows.body.size;
         return send_in_sync(s, turn, rows);
     }
 
@@ -339,28 +400,16 @@ hearsay_err set_sync_answer(struct row_set *set, struct turn *turn, const struct
 
 /* ---- the peer ---- */
 
-static hearsay_err on_set_rows(struct set_sync *s, struct hearsay_bytes body)
+static hearsay_err queue_set_rows(struct set_sync *s, struct hearsay_bytes body)
 {
-    size_t count = 0;
-    buffer_clear(&s->received);
-    if (!buffer_append(&s->received, body.data, body.size)) {
-        return HEARSAY_ERR_NO_MEMORY;
+    uint8_t size[4];
+    if (s->queued.size >= ROWS_AHEAD_BYTES + ROWS_AHEAD * sizeof size) {
+        return HEARSAY_ERR_MALFORMED;
     }
 
-    struct reader r = reader_of(buffer_bytes(&s->received));
-    do {
-        struct hearsay_row *row = &s->merging[count];
-        if (count++ == SHIPMENT_ROWS || !set_message_get_row(&r, &row->position, &row->content)) {
-            return HEARSAY_ERR_MALFORMED;
-        }
-        if (!range_has(s->range, row->position) || row->content.size > HEARSAY_ROW_MAX) {
-            return HEARSAY_ERR_MALFORMED;
-        }
-    } while (reader_left(&r) > 0);
-
-    s->set->stats.rows_in += count;
-    ask_program(s, (struct hearsay_set_request){.type = HEARSAY_SET_MERGE, .rows = s->merging, .count = count});
-    return HEARSAY_OK;
+    bytes_put_u32(size, (uint32_t)body.size);
+    bool is_kept = buffer_append(&s->queued, size, sizeof size) && buffer_append(&s->queued, body.data, body.size);
+    return is_kept ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
 }
 
 /* Reports the row that has failed at the peer. Older versions name no row. */
@@ -395,12 +444,21 @@ static bool is_in_turn(const struct set_sync *s, enum set_message_kind kind)
     case SET_MESSAGE_ACCEPT:
         return !s->is_accepted;
     case SET_MESSAGE_STEP:
-    case SET_MESSAGE_ROWS:
         return s->is_accepted && s->state == SYNC_LISTENS;
+    case SET_MESSAGE_ROWS:
+        return s->is_accepted && (s->state == SYNC_LISTENS || (s->state == SYNC_ASKS && s->request.type == HEARSAY_SET_MERGE));
     case SET_MESSAGE_MERGED:
-        return s->state == SYNC_AWAITS_MERGE;
+        return s->rows_sent != s->rows_merged;
     default:
         return kind > SET_MESSAGE_OPEN;
+    }
+}
+
+static void hear_greeting(struct set_sync *s, const struct set_message *m)
+{
+    s->peer_queues_rows = m->body.size > 0 && (m->body.data[0] & SET_MESSAGE_QUEUES_ROWS) != 0;
+    if (m->cut < s->cut) {
+        s->cut = m->cut;
     }
 }
 
@@ -414,16 +472,14 @@ bool set_sync_on_message(struct set_sync *s, struct turn *turn, const struct set
     switch (m->kind) {
     case SET_MESSAGE_ACCEPT:
         s->is_accepted = true;
-        if (m->cut < s->cut) {
-            s->cut = m->cut;
-        }
+        hear_greeting(s, m);
         return true;
     case SET_MESSAGE_FLAW:
         s->cut = 0;
         on_flaw(s, turn, reader_of(m->body));
         return true;
     case SET_MESSAGE_ROWS:
-        return count_if_error(turn, on_set_rows(s, m->body));
+        return count_if_error(turn, s->state == SYNC_LISTENS ? on_set_rows(s, m->body) : queue_set_rows(s, m->body));
     case SET_MESSAGE_STEP:
         if (!count_if_error(turn, hearsay_comparison_receive(s->comparison, m->body.data, m->body.size))) {
             return false;
@@ -431,7 +487,10 @@ bool set_sync_on_message(struct set_sync *s, struct turn *turn, const struct set
         resume_sync(s, turn);
         return true;
     case SET_MESSAGE_MERGED:
-        resume_sync(s, turn);
+        s->unmerged_bytes -= s->unmerged_sizes[s->rows_merged++ % ROWS_AHEAD];
+        if (s->state == SYNC_AWAITS_MERGE) {
+            resume_sync(s, turn);
+        }
         return true;
     default:
         if (m->kind != SET_MESSAGE_WAIT) {
@@ -508,6 +567,7 @@ static struct set_sync *begin_sync(struct row_set *set, struct turn *turn, const
 
     shipment_init(&s->shipment, turn->memory);
     buffer_init(&s->out, turn->memory);
+    buffer_init(&s->queued, turn->memory);
     buffer_init(&s->received, turn->memory);
 
     s->next = set->syncs;
@@ -530,7 +590,7 @@ static void give_way(struct row_set *set, struct turn *turn, const struct set_ho
     }
 }
 
-bool set_sync_on_open(struct row_set *set, struct turn *turn, struct set_holder *holder, uint32_t stream, uint64_t cut)
+bool set_sync_on_open(struct row_set *set, struct turn *turn, struct set_holder *holder, uint32_t stream, const struct set_message *open)
 {
     give_way(set, turn, holder);
     holder->is_wanted = !can_sync(set, turn, holder); /* if we cannot sync now, we call back later */
@@ -540,10 +600,8 @@ bool set_sync_on_open(struct row_set *set, struct turn *turn, struct set_holder 
         return false;
     }
 
-    if (cut < s->cut) {
-        s->cut = cut;
-    }
-    if (!send_in_sync(s, turn, (struct set_message){SET_MESSAGE_ACCEPT, .cut = s->cut})) {
+    hear_greeting(s, open);
+    if (!send_in_sync(s, turn, (struct set_message){SET_MESSAGE_ACCEPT, .cut = s->cut, .body = {&sync_flags, 1}})) {
         set_sync_end(s, turn);
     }
     return true;
@@ -551,7 +609,8 @@ bool set_sync_on_open(struct row_set *set, struct turn *turn, struct set_holder 
 
 void set_sync_on_connected(struct set_sync *s, struct turn *turn)
 {
-    struct set_message m = {SET_MESSAGE_OPEN, sets_own_name(s->set->all), s->set->shard, s->range.first, s->range.last, .cut = s->cut};
+    struct set_message m = {SET_MESSAGE_OPEN, sets_own_name(s->set->all), s->set->shard, s->range.first, s->range.last,
+                            .cut = s->cut,    .body = {&sync_flags, 1}};
     if (send_in_sync(s, turn, m)) {
         work_on_sync(s, turn);
     } else {

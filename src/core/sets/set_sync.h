@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Syncs a set with one holder: a comparison over a stream, and the copying of the rows that differ. A side that learns of differences sends
- * its rows at those positions, and waits until they are merged before it goes on. So one message is under way at a time, and the slower
+ * its rows at those positions, and waits until they are merged before it ends its turn. Only a window of rows is under way, so the slower
  * program sets the pace.
  *
  * A set begins no further sync while one has just begun, has just brought rows, or waits for our own program, so that two peers do not send
@@ -20,7 +20,7 @@ struct row_set *set_sync_set(const struct set_sync *s);
 void set_sync_on_timer(struct row_set *set, struct turn *turn);
 void set_sync_on_connected(struct set_sync *s, struct turn *turn);
 /* These two return false if the caller must end the stream. */
-bool set_sync_on_open(struct row_set *set, struct turn *turn, struct set_holder *holder, uint32_t stream, uint64_t cut);
+bool set_sync_on_open(struct row_set *set, struct turn *turn, struct set_holder *holder, uint32_t stream, const struct set_message *open);
 bool set_sync_on_message(struct set_sync *s, struct turn *turn, const struct set_message *m);
 /* Ends a sync, whose stream may have ended already. If the program holds its request, the memory stays until the answer. */
 void set_sync_end(struct set_sync *s, struct turn *turn);
