@@ -10,7 +10,8 @@
 
 #define KEPT_MAX 64
 #define KEPT_BYTES_MAX (64u << 20)
-#define SEEN_MAX 1024
+#define SEEN_MAX 65536 /* what a thousand members can tell of at once */
+#define SEEN_US 3600000000u
 #define BAD_SOURCES_MAX 64
 #define BAD_SOURCES_OF_ONE 3
 #define KEEP_US 300000000u  /* events are kept so long … */
@@ -37,8 +38,7 @@ struct large_events_kept {
     struct large_event list[KEPT_MAX]; /* oldest first */
     uint32_t count;
     uint64_t bytes;
-    uint64_t seen[SEEN_MAX];
-    uint32_t seen_next;
+    struct seen seen;
     struct {
         uint64_t id;
         uint32_t slot;
@@ -61,6 +61,9 @@ void large_events_deinit(struct large_events *l, const struct hearsay_allocator 
     for (uint32_t i = 0; l->kept != NULL && i < l->kept->count; i++) {
         memory_free(memory, l->kept->list[i].data);
     }
+    if (l->kept != NULL) {
+        seen_deinit(&l->kept->seen, memory);
+    }
     memory_free(memory, l->kept);
     l->kept = NULL;
 }
@@ -71,7 +74,7 @@ static bool reserve(struct large_events *l, struct turn *turn)
         l->kept = memory_zeros(turn->memory, sizeof *l->kept);
         l->round.kind = TIMER_LARGE_EVENTS;
     }
-    return l->kept != NULL;
+    return l->kept != NULL && seen_reserve(&l->kept->seen, turn->memory, turn->now, SEEN_US, SEEN_MAX);
 }
 
 static void forget_event(struct large_events_kept *k, struct turn *turn, uint32_t i)
@@ -130,12 +133,7 @@ static struct large_event *find(const struct large_events_kept *k, uint64_t id)
 
 static bool has_seen(const struct large_events_kept *k, uint64_t id)
 {
-    for (uint32_t i = 0; k != NULL && i < SEEN_MAX; i++) {
-        if (k->seen[i] == id) {
-            return true;
-        }
-    }
-    return false;
+    return k != NULL && seen_find(&k->seen, id) != NULL;
 }
 
 static bool is_recent(const struct large_event *e, const struct turn *turn)
@@ -323,7 +321,7 @@ static bool accept(struct large_events *l, struct turn *turn, uint64_t id, const
     *e = (struct large_event){.id = id, .came_at = turn->now, .from = from, .size = size, .data = data,
                              .is_judged = from == MEMBERS_NONE || !turn->options->judge_events};
     k->bytes += size;
-    k->seen[k->seen_next++ % SEEN_MAX] = e->id;
+    seen_add(&k->seen, e->id, turn->now);
     e->sender = reputation_key(&l->fetch->membership->members, from);
     if (!has_stamp && is_meant_for_us(l, data)) {
         turn->counters->large_events_in++;
@@ -427,7 +425,7 @@ static void note_bad_source(struct large_events *l, struct turn *turn, uint64_t 
     k->bad_sources[k->bad_sources_next % BAD_SOURCES_MAX].id = id;
     k->bad_sources[k->bad_sources_next++ % BAD_SOURCES_MAX].slot = slot;
     if (count >= BAD_SOURCES_OF_ONE) {
-        k->seen[k->seen_next++ % SEEN_MAX] = id;
+        seen_add(&k->seen, id, turn->now);
     }
 }
 
@@ -504,7 +502,7 @@ bool large_events_on_body(struct large_events *l, struct turn *turn, uint32_t sl
         is_useless = !accept(l, turn, id, body, slot) && has_stamp;
     }
     if (is_useless) {
-        l->kept->seen[l->kept->seen_next++ % SEEN_MAX] = id;
+        seen_add(&l->kept->seen, id, turn->now);
     }
     return true;
 }

@@ -7,6 +7,7 @@
 #define HEARSAY_SERF_USER_STATE_H
 
 #include "core/serf/events.h"
+#include "core/serf/broadcasts.h"
 #include "core/serf/presence.h"
 #include "core/serf/queries.h"
 
@@ -17,8 +18,7 @@ struct serf {
     struct history histories[HISTORY_KINDS];
     struct sketch sketch; /* of all three */
     struct keyring *keyring;
-    uint64_t *seen_messages; /* plain personality: hashes of the last raw messages */
-    uint32_t seen_next;
+    struct broadcasts broadcasts; /* plain personality */
     uint64_t restored_life; /* the last one that the host has restored */
     uint64_t join_query_time; /* the query clock after the first merge */
 };

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The windows in which equal bytes count as one broadcast.
+ */
+#include "core/serf/broadcasts.h"
+
+#include "core/spread/rumors.h"
+
+#define SPREADING_ROUNDS 10     /* of gossip; without a backlog, a message has reached everybody by then */
+#define STRAGGLERS_US 30000000u /* a member that was paused may send a copy so late … */
+#define STRAGGLERS_MESSAGES 256 /* … but after so many other messages, equal bytes are more likely a repeat */
+#define LAG_KEPT_MAX_US 120000000u
+#define QUEUES_REMEMBERED 16 /* the filter holds so many times queue_max */
+
+static uint64_t gossip_round_us(const struct turn *turn)
+{
+    const struct hearsay_options *o = turn->options;
+    return turn_ms(o->gossip_interval_ms > 0 && o->gossip_nodes > 0 ? o->gossip_interval_ms : o->probe_interval_ms);
+}
+
+static uint64_t spreading_us(const struct turn *turn)
+{
+    return SPREADING_ROUNDS * (gossip_round_us(turn) + turn->far_us);
+}
+
+void broadcasts_measure_lag(struct broadcasts *b, const struct turn *turn)
+{
+    if (b->seen.count == 0 || turn->now < b->measure_at) {
+        return;
+    }
+
+    uint64_t lag_us = rumors_oldest_us(turn, RUMOR_EVENT);
+    uint64_t until = turn->now + spreading_us(turn) + (lag_us < LAG_KEPT_MAX_US ? lag_us : LAG_KEPT_MAX_US);
+    b->measure_at = turn->now + gossip_round_us(turn) / 2;
+    if (lag_us >= b->lag_us || until >= b->lag_until + spreading_us(turn)) {
+        b->lag_us = lag_us;
+        b->lag_until = until;
+    }
+}
+
+enum broadcast_verdict broadcasts_judge(struct broadcasts *b, struct turn *turn, struct hearsay_bytes message, bool is_own)
+{
+    broadcasts_measure_lag(b, turn);
+    uint64_t usual_us = spreading_us(turn) + 3 * b->lag_us, longest_us = usual_us > STRAGGLERS_US ? usual_us : STRAGGLERS_US;
+
+    uint64_t hash = bytes_hash(message, 3);
+    const struct seen_cell *first = seen_find(&b->seen, hash);
+    uint64_t window_us = first != NULL && b->seen.added - first->number < STRAGGLERS_MESSAGES ? longest_us : usual_us;
+    if (first != NULL && turn->now - first->at < (is_own ? spreading_us(turn) : window_us)) {
+        turn->counters->drop_event_duplicate++;
+        return BROADCAST_DROP;
+    }
+
+    uint32_t most = QUEUES_REMEMBERED * turn->options->queue_max;
+    if (!seen_reserve(&b->seen, turn->memory, turn->now, longest_us, most)) {
+        turn->counters->drop_no_memory++;
+        return BROADCAST_DROP;
+    }
+    seen_add(&b->seen, hash, turn->now);
+
+    bool has_overflowed = b->seen.displaced_at != 0 && turn->now - b->seen.displaced_at < usual_us;
+    if (has_overflowed && !is_own) {
+        turn->counters->drop_queue_full++;
+        return BROADCAST_DELIVER;
+    }
+    return BROADCAST_RELAY;
+}

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What a program does with memberlist's Delegate: it broadcasts changes, and exchanges its whole state in each push/pull.
+ */
+#include "../lib/story.h"
+
+#include "core/base/bytes.h"
+
+#include <stdio.h>
+
+#define MEMBERS 40
+#define MESSAGES 6000
+
+static struct program {
+    uint8_t heard[MESSAGES];
+    unsigned messages, large_events, states, joins;
+    uint64_t state_hash; /* of the last state */
+} programs[MEMBERS];
+static void (*tell_story)(void *context, struct host *host, const struct hearsay_event *event);
+
+static void count_event(void *context, struct host *host, const struct hearsay_event *event)
+{
+    struct program *p = &programs[host->number];
+    if (event->type == HEARSAY_MESSAGE) {
+        p->heard[event->payload.data[0] << 8 | event->payload.data[1]]++;
+        p->messages++;
+    } else if (event->type == HEARSAY_LARGE_EVENT) {
+        p->large_events++;
+    } else if (event->type == HEARSAY_REMOTE_STATE) {
+        p->states++;
+        p->joins += event->is_ok;
+        p->state_hash = bytes_hash(event->payload, 0);
+    } else {
+        tell_story(context, host, event);
+    }
+}
+
+static void plain(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    (void)c, (void)number;
+    hearsay_options_memberlist(o);
+}
+
+static void with_extensions(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    plain(c, o, number);
+    o->announce_abilities = o->extensions = 1;
+}
+
+static void begin_apart(struct story *c, unsigned count, amend_options *amend)
+{
+    memset(programs, 0, sizeof programs);
+    tell_story = story_world(c)->options.on_event;
+    story_world(c)->options.on_event = count_event;
+    start_apart_with(c, count, amend);
+}
+
+static void begin(struct story *c, unsigned count, amend_options *amend)
+{
+    begin_apart(c, count, amend);
+    join(c, except(n1), n1);
+    expect_converged_within(c, seconds(180));
+    advance(c, seconds(10));
+}
+
+/* ---- broadcasts ---- */
+
+static void send_numbers(struct story *c, nodes who, unsigned first, unsigned count, size_t size)
+{
+    struct host *host = host_of(c, who);
+    for (unsigned i = first; i < first + count; i++) {
+        uint8_t message[1000] = {(uint8_t)(i >> 8), (uint8_t)i};
+        expect(c, hearsay_broadcast(host->node, host_now(host), message, size) == HEARSAY_OK, "it broadcasts");
+    }
+    host_drain(host);
+}
+
+static void expect_silence_after(struct story *c, span time)
+{
+    advance(c, time);
+    uint64_t copies = programs[1].messages + counters_of(c, n2)->drop_event_duplicate;
+    advance(c, seconds(20));
+    expect(c, programs[1].messages + counters_of(c, n2)->drop_event_duplicate == copies, "the gossip has ended");
+}
+
+/* Plain gossip misses a member now and then. */
+static void expect_each_once(struct story *c, unsigned count)
+{
+    expect(c, programs[0].messages == 0, "the sender hears no echo");
+    for (unsigned i = 1; i < story_world(c)->host_count; i++) {
+        expect(c, programs[i].messages >= count * 3 / 4, "n%u has most messages, not %u", i + 1, programs[i].messages);
+        for (unsigned k = 0; k < count; k++) {
+            expect(c, programs[i].heard[k] <= 1, "n%u hears message %u only once", i + 1, k);
+        }
+    }
+}
+
+STORY(a_burst_of_broadcasts_dies_out)
+{
+    begin(c, 5, plain);
+    send_numbers(c, n1, 0, 2000, 14);
+    expect_silence_after(c, seconds(20));
+    expect_each_once(c, 2000);
+}
+
+STORY(a_burst_that_waits_for_minutes_in_the_queues_arrives_once)
+{
+    begin(c, 5, plain);
+    send_numbers(c, n1, 0, 600, 800);
+    expect_silence_after(c, seconds(240));
+    expect_each_once(c, 600);
+}
+
+STORY(a_steady_flow_near_the_capacity_of_gossip_arrives_once)
+{
+    begin(c, 5, plain);
+    for (unsigned i = 0; i < MESSAGES; i += 10) {
+        send_numbers(c, n1, i, 10, 56);
+        advance(c, ms(100));
+    }
+    expect_silence_after(c, seconds(60));
+    expect_each_once(c, MESSAGES);
+}
+
+static void with_short_queue(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    plain(c, o, number);
+    o->queue_max = 16;
+}
+
+STORY(more_broadcasts_than_the_filter_holds_die_out_too)
+{
+    begin(c, MEMBERS, with_short_queue);
+    for (unsigned i = 0; i < MEMBERS * 8; i++) {
+        send_numbers(c, n(1 + i % MEMBERS), 16 * i, 16, 14);
+        advance(c, ms(10));
+    }
+    expect_silence_after(c, seconds(30));
+}
+
+STORY(a_broadcast_from_before_the_join_does_not_come_back)
+{
+    begin_apart(c, 2, plain);
+    send_numbers(c, n1, 0, 1, 14);
+    advance(c, seconds(100));
+    join(c, n2, n1);
+    expect_silence_after(c, seconds(10));
+    expect_each_once(c, 1);
+}
+
+STORY(the_same_bytes_are_a_new_message_after_the_window)
+{
+    begin(c, 2, plain);
+    send_numbers(c, n1, 7, 1, 14);
+    advance(c, seconds(10));
+    send_numbers(c, n1, 7, 1, 14);
+    advance(c, seconds(21));
+    expect(c, programs[1].heard[7] == 1, "an early repeat counts as a copy");
+
+    send_numbers(c, n1, 7, 1, 14);
+    advance(c, seconds(1));
+    expect(c, programs[1].heard[7] == 2, "a repeat after 30 s arrives");
+
+    for (unsigned i = 0; i < 300; i++) {
+        send_numbers(c, n1, 100 + i, 1, 4);
+        advance(c, ms(15));
+    }
+    send_numbers(c, n1, 7, 1, 14);
+    advance(c, seconds(1));
+    expect(c, programs[1].heard[7] == 3, "amid many other messages, a few seconds are enough");
+}
+
+STORY(large_events_of_many_senders_die_out)
+{
+    begin(c, 24, with_extensions);
+    for (unsigned i = 0; i < 24 * 60; i++) {
+        struct host *host = host_of(c, n(1 + i % 24));
+        expect(c, hearsay_send_large_event(host->node, host_now(host), "large", "x", 1) == HEARSAY_OK, "it sends");
+        host_drain(host);
+    }
+
+    advance(c, seconds(30));
+    unsigned heard = programs[1].large_events;
+    advance(c, seconds(10));
+    expect(c, heard <= 24 * 60 && programs[1].large_events == heard, "none comes again, but there are %u", programs[1].large_events);
+}
+
+int main(int argc, char **argv)
+{
+    return story_main(argc, argv);
+}
