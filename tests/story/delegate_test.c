@@ -185,6 +185,87 @@ STORY(large_events_of_many_senders_die_out)
     expect(c, heard <= 24 * 60 && programs[1].large_events == heard, "none comes again, but there are %u", programs[1].large_events);
 }
 
+/* ---- the program's own state ---- */
+
+static uint8_t state[HEARSAY_LOCAL_STATE_MAX + 1];
+
+static uint64_t set_random_state(struct story *c, nodes who, size_t size)
+{
+    struct host *host = host_of(c, who);
+    for (size_t i = 0; i < size; i += 8) {
+        bytes_put_u64(state + i, rng_next(&story_world(c)->rng));
+    }
+    expect(c, hearsay_set_local_state(host->node, host_now(host), state, size) == HEARSAY_OK, "it takes the state");
+    return bytes_hash(bytes_of(state, size), 0);
+}
+
+static void exchange_states(struct story *c, amend_options *amend)
+{
+    begin_apart(c, 3, amend);
+    uint64_t first = set_random_state(c, n1, 800);
+    (void)set_random_state(c, n2, 0);
+    join(c, n2, n1);
+    expect_joined_within(c, seconds(1), n2);
+    expect(c, programs[1].state_hash == first && programs[1].joins == 1, "the join brings the state");
+
+    advance(c, seconds(100));
+    expect(c, programs[0].states == 0, "an empty state is no event");
+    uint64_t second = set_random_state(c, n2, 80);
+    advance(c, seconds(31));
+    expect(c, programs[0].state_hash == second && programs[0].joins == 0, "the next exchange brings a change");
+
+    join(c, n3, n1);
+    advance(c, seconds(60));
+    expect(c, programs[2].states == 0, "a program that has set no state gets none");
+}
+
+STORY(push_pull_carries_the_state_of_the_program)
+{
+    exchange_states(c, plain);
+}
+
+STORY(equal_member_lists_do_not_keep_the_state_from_travelling)
+{
+    exchange_states(c, with_extensions);
+}
+
+static void with_key(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    plain(c, o, number);
+    o->cipher = cipher_toy(&story_world(c)->nonces);
+    o->keys[0] = (struct hearsay_key){.size = 16};
+    o->key_count = 1;
+}
+
+STORY(the_largest_state_fits_into_an_encrypted_exchange)
+{
+    begin_apart(c, 2, with_key);
+    struct host *host = host_of(c, n1);
+    uint64_t hash = set_random_state(c, n1, HEARSAY_LOCAL_STATE_MAX);
+    expect(c, hearsay_set_local_state(host->node, host_now(host), state, sizeof state) == HEARSAY_ERR_TOO_LARGE, "a larger one is refused");
+
+    (void)set_random_state(c, n2, 0);
+    join(c, n2, n1);
+    expect_joined_within(c, seconds(5), n2);
+    expect(c, programs[1].state_hash == hash, "it arrives");
+}
+
+static void without_periodic_exchange(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    plain(c, o, number);
+    o->push_pull_interval_ms = 0;
+}
+
+STORY(large_states_cross_a_slow_link_in_both_directions)
+{
+    begin_apart(c, 2, without_periodic_exchange);
+    story_world(c)->options.link.bytes_per_second = 75000;
+    uint64_t first = set_random_state(c, n1, 1000000), second = set_random_state(c, n2, 1000000);
+    join(c, n2, n1);
+    expect_joined_within(c, seconds(45), n2);
+    expect(c, programs[0].state_hash == second && programs[1].state_hash == first, "each has the other's");
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);

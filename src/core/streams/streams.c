@@ -30,6 +30,7 @@ void streams_deinit(struct streams *s, const struct hearsay_allocator *memory)
     conversations_deinit(s, s->pool, memory);
     buffer_deinit(&s->handout);
     buffer_deinit(&s->report);
+    buffer_deinit(&s->local_state);
     join_forget_all(s, memory);
 }
 

@@ -298,7 +298,9 @@ bool stream_begin(const struct envelope *e, bool is_outbound, struct buffer *out
 
 bool stream_pack(const struct envelope *e, struct hearsay_bytes message, struct buffer *out)
 {
-    return e->compression ? envelope_compress(message, out) : buffer_append(out, message.data, message.size);
+    bool has_room_to_grow = message.size <= STREAM_ENCRYPTED_MAX / 2; /* LZW can make random bytes half as long again */
+    bool must_shrink = message.size > STREAM_ENCRYPTED_MAX - 1024;
+    return e->compression && (has_room_to_grow || must_shrink) ? envelope_compress(message, out) : buffer_append(out, message.data, message.size);
 }
 
 bool stream_seal_packed(const struct envelope *e, bool is_outbound, struct hearsay_bytes packed, struct buffer *out)
