@@ -18,6 +18,8 @@ struct pipe_end {
     bool is_carrying;               /* an event will carry the first segment over */
     struct parcel *first, **last;   /* segments on their way to the other end */
     uint64_t ready_at;              /* of the last one */
+    struct parcel *unsent, **unsent_end; /* segments that wait for their turn on a capped link */
+    uint64_t turn_at;               /* when the first of them gets it */
     uint32_t failures;              /* attempts in a row that found the way blocked */
 };
 
