@@ -14,6 +14,7 @@
 #include <string.h>
 
 enum { COPIES = 2, ENTRIES = 4096, LINE = 256, TICK_MS = 500, READ_RETRY_MS = 2000, DRAIN_TICKS_LEAST = 2, DRAIN_TICKS_MOST = 20 };
+enum { CLOCK_SKEW_US = 1000000 };
 
 static struct entry {
     char key[64], value[64]; /* key "" = free */
@@ -65,9 +66,28 @@ static struct entry *find_place(unsigned long long version)
     return place != NULL ? place : &entries[version % ENTRIES];
 }
 
+static unsigned long long clock_us(void)
+{
+    uv_timeval64_t now = {0, 0};
+    uv_gettimeofday(&now);
+    return (unsigned long long)now.tv_sec * 1000000 + (unsigned long long)now.tv_usec;
+}
+
+/* A version is the time of its write. After our clock was set back, those from the future would beat all new writes. */
+static void correct_versions(void)
+{
+    unsigned long long now = clock_us();
+    for (struct entry *e = entries; e < entries + ENTRIES; e++) {
+        if (e->version > now + CLOCK_SKEW_US) {
+            e->version = now - CLOCK_SKEW_US;
+        }
+    }
+}
+
 /* Messages of different members overtake each other, so the newer version wins. Returns NULL if this one is not newer. */
 static struct entry *keep(const struct entry *fresh)
 {
+    correct_versions();
     struct entry *known = find_entry(fresh->key);
     if (known != NULL && known->version >= fresh->version) {
         return NULL;
@@ -144,19 +164,16 @@ static void on_command(uv_poll_t *poll, int status, int events)
     struct hearsay_uv *uv = poll->data;
     char line[LINE];
     struct entry e = {0};
-    uv_timeval64_t now;
     (void)status, (void)events;
     if (fgets(line, sizeof line, stdin) == NULL) {
         begin_drain(uv);
         return;
     }
     int words = sscanf(line, "%63s %63s", e.key, e.value);
-    if (words == 2 && uv_gettimeofday(&now) == 0) {
-        e.version = (unsigned long long)now.tv_sec * 1000000 + (unsigned long long)now.tv_usec;
+    if (words == 2) {
+        e.version = clock_us();
         send_to_owners(uv, &e);
-        if (!e.is_spare) {
-            keep(&e);
-        }
+        keep(&e); /* also as a spare, so that the next hand-over repeats a message that a partition swallows */
     } else if (words == 1) {
         uv_poll_stop(&input);
         reading.newest = e;
@@ -188,6 +205,9 @@ static void on_message(struct hearsay_uv *uv, const char *from, struct hearsay_b
     unsigned number;
     snprintf(line, sizeof line, "%.*s", (int)payload.size, (const char *)payload.data);
     if (sscanf(line, "put %63s %63s %llu", e.key, e.value, &e.version) == 3) {
+        if (e.version > clock_us() + CLOCK_SKEW_US) { /* the writer's clock is ahead */
+            e.version = clock_us();
+        }
         struct entry *kept = keep(&e);
         if (kept != NULL && !is_owner(uv, e.key)) { /* one of us has not heard of a change yet */
             send_to_owners(uv, kept);
@@ -238,6 +258,7 @@ static void on_tick(uv_timer_t *timer)
 {
     struct hearsay_uv *uv = timer->data;
     bool is_reading = reading.newest.key[0] != '\0';
+    correct_versions();
     if (must_hand_over) {
         hand_over(uv);
     }

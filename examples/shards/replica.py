@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import time
 from typing import NamedTuple
 
 import hearsay
@@ -11,6 +12,7 @@ from rows import Database, Row, ShardTable, range_of, shard_of
 
 DELAY_S = 2  # a write must arrive within this time, so the nodes' clocks must be closer than that
 DELAY_MOMENTS = DELAY_S * 1000 << 16
+DRIFT_MOMENTS = 10000 << 16  # store_drift_max_ms: no peer moves our moments further ahead of the clock
 
 
 class Shard(NamedTuple):
@@ -67,10 +69,15 @@ class Replica:
         finally:
             self.open({shard: sums for shard, sums in saved.items() if shard not in erased})
 
+    def now(self) -> int:
+        """Moments never fall, so they stay in the future after a clock was set back. All writes would look late beside them."""
+        moment, clock = self.node.moment(), time.time_ns() // 1000000 << 16
+        return moment if moment <= clock + DRIFT_MOMENTS else clock
+
     def write(self, shard: Shard, row: Row) -> None:
         """A write that comes late may be older than a tombstone that is purged already."""
         with self.database.lock:
-            if row.moment <= max(self.node.moment() - DELAY_MOMENTS, shard.table.watermark):
+            if row.moment <= max(self.now() - DELAY_MOMENTS, shard.table.watermark):
                 raise Refused(f"the write reached {self.node.name} too late; check the load and the clocks")
             for change in shard.table.write([row]):
                 shard.repair.change(*change)
