@@ -139,6 +139,30 @@ bool host_address_is_for_guests(const struct host_address *candidate)
     return strncmp(interface, "br-", 3) == 0 && strspn(interface + 3, "0123456789abcdef") == 12; /* Docker's, by number */
 }
 
+/* An address with a label is listed under a name such as "eth0:vip". */
+static bool is_same_card(const struct host_address *a, const struct host_address *b)
+{
+    size_t size = strcspn(a->interface, ":");
+    return size == strcspn(b->interface, ":") && memcmp(a->interface, b->interface, size) == 0;
+}
+
+/* IPv6 is left alone, because DHCPv6 gives a host its own address as a /128. */
+bool host_is_floating(const struct host_addresses *host, const struct host_scope *scope, const struct host_address *candidate)
+{
+    const struct hearsay_address *named = &scope->network.address;
+    if (named->size != 4 || candidate->subnet_bits != 32 || address_same_host(&candidate->address, named)) {
+        return false;
+    }
+
+    for (const struct host_address *other = host->at; other < host->at + host->count; other++) {
+        if (other->subnet_bits < 32 && is_same_card(other, candidate) && host_address_is_routable(&other->address) &&
+            host_scope_contains(scope, other)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- the best address ---- */
 
 /* 0 = the address is out of the question. */
@@ -184,11 +208,18 @@ const struct host_address *host_default(const struct host_addresses *host, uint8
     return first_of_highest_rank(host, rank_as_default, &size);
 }
 
+struct scope_on_host {
+    const struct host_scope *scope;
+    const struct host_addresses *host;
+};
+
 static unsigned rank_in_scope(const struct host_address *candidate, const void *wish)
 {
-    const struct host_scope *scope = wish;
+    const struct scope_on_host *where = wish;
+    const struct host_scope *scope = where->scope;
     const struct hearsay_address *address = &candidate->address;
-    if (!host_scope_contains(scope, candidate) || (address->size == 16 && is_link_local(address))) {
+    if (!host_scope_contains(scope, candidate) || (address->size == 16 && is_link_local(address)) ||
+        host_is_floating(where->host, scope, candidate)) {
         return 0;
     }
     if (scope->network.address.size == 0) {
@@ -202,5 +233,5 @@ static unsigned rank_in_scope(const struct host_address *candidate, const void *
 
 const struct host_address *host_best_in(const struct host_addresses *host, const struct host_scope *scope)
 {
-    return first_of_highest_rank(host, rank_in_scope, scope);
+    return first_of_highest_rank(host, rank_in_scope, &(struct scope_on_host){scope, host});
 }

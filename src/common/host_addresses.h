@@ -53,11 +53,15 @@ bool host_address_is_usable(const struct host_address *candidate);
 /* Is it on a network between this host and its own containers or guests? */
 bool host_address_is_for_guests(const struct host_address *candidate);
 
+/* Is it a /32 address, such as keepalived's, that the scope's network does not name, while its interface has an ordinary one there? */
+bool host_is_floating(const struct host_addresses *host, const struct host_scope *scope, const struct host_address *candidate);
+
 /* Each of these returns NULL if the host has no such address. */
 const struct host_address *host_find(const struct host_addresses *host, const struct hearsay_address *address);
 /* What memberlist would advertise: the first private address of this size, or else the first other one. It skips guests' networks. */
 const struct host_address *host_default(const struct host_addresses *host, uint8_t size);
-/* The first address of the scope, IPv4 before IPv6. In a network, one that the network names exactly comes first, and poor ones last. */
+/* The first address of the scope, IPv4 before IPv6. In a network, one that the network names exactly comes first, poor ones last,
+ * and floating ones never. */
 const struct host_address *host_best_in(const struct host_addresses *host, const struct host_scope *scope);
 
 #endif

@@ -66,9 +66,9 @@ static void a_node_moves_only_if_nothing_arrives(void **state)
     for (int is_reached = 0; is_reached < 2; is_reached++) {
         reset(state);
         assert_true(settles_at(0, LAN, OWN_DEFAULT));
-        own_address_note_meeting(&own, &cards[LOOPBACK].address, 0);
+        own_address_note_meeting(&own, &cards[LOOPBACK].address, false, 0);
         assert_true(own_address_deadline(&own) == UINT64_MAX);
-        own_address_note_meeting(&own, &cards[OVERLAY].address, 10 * SECOND);
+        own_address_note_meeting(&own, &cards[OVERLAY].address, false, 10 * SECOND);
         assert_true(settles_at(15, LAN, OWN_PRESENT));
         assert_false(own_address_confirm(&own));
         if (is_reached) {
@@ -85,10 +85,10 @@ static void a_node_moves_three_times_and_never_to_a_passing_address(void **state
     (void)state;
     assert_true(settles_at(0, LAN, OWN_DEFAULT));
     for (uint64_t i = 0; i < 3; i++) {
-        own_address_note_meeting(&own, &cards[met[i]].address, 10 * i * SECOND);
+        own_address_note_meeting(&own, &cards[met[i]].address, false, 10 * i * SECOND);
         assert_true(settles_at(10 * i + 6, taken[i], OWN_MET));
     }
-    own_address_note_meeting(&own, &cards[LAN].address, 30 * SECOND);
+    own_address_note_meeting(&own, &cards[LAN].address, false, 30 * SECOND);
     assert_true(settles_at(100, PUBLIC, OWN_PRESENT));
 }
 
@@ -102,7 +102,7 @@ static void a_record_gets_more_patience_and_may_come_late(void **state)
     cards[OVERLAY].lacks_carrier = false;
     assert_true(settles_at(1, OVERLAY, OWN_RECORDED));
 
-    own_address_note_meeting(&own, &cards[PUBLIC].address, SECOND);
+    own_address_note_meeting(&own, &cards[PUBLIC].address, false, SECOND);
     assert_true(settles_at(60, OVERLAY, OWN_RECORDED));
     assert_true(settles_at(61, PUBLIC, OWN_MET));
     assert_false(own_address_note_listed(&own, &cards[OVERLAY].address));
@@ -115,6 +115,141 @@ static void confirm(void)
     assert_true(own_address_confirm(&own));
 }
 
+static void keep_company(unsigned alive, unsigned failed, uint64_t seconds)
+{
+    own_address_note_company(&own, (struct own_company){.alive = alive, .failed = failed}, seconds * SECOND);
+}
+
+static void meet_at(size_t card, bool is_visit, uint64_t seconds)
+{
+    own_address_adopt(&own, own_address_choose(&own, &host, seconds * SECOND), seconds * SECOND);
+    keep_company(1, 0, seconds);
+    own_address_note_meeting(&own, &cards[card].address, is_visit, seconds * SECOND);
+}
+
+static void call_at(size_t card, unsigned callers, uint64_t seconds)
+{
+    for (unsigned i = 0; i < callers; i++) {
+        struct hearsay_address from = cards[card].address;
+        from.bytes[3] = (uint8_t)(100 + i);
+        own_address_note_caller(&own, &from, &cards[card].address, seconds * SECOND);
+    }
+}
+
+static void a_poll_weighs_the_stranded_against_the_served(void **state)
+{
+    static const struct {
+        unsigned present, rival, alive, failed, here, there;
+        bool is_visit, moves;
+    } rows[] = {
+        {OVERLAY, LAN, 3, 0, 1, 2, false, true},    /* a majority */
+        {OVERLAY, LAN, 2, 0, 1, 1, true, true},     /* a tie with a visitor */
+        {OVERLAY, LAN, 2, 0, 1, 1, false, false},   /* a tie with the node's own seed */
+        {OVERLAY, LAN, 3, 0, 2, 1, true, false},    /* the visitor is on the LAN */
+        {OVERLAY, LAN, 3, 0, 0, 1, true, false},    /* and the others are quiet */
+        {OVERLAY, LAN, 1, 2, 0, 1, false, false},   /* or cut off */
+        {OVERLAY, LAN, 3, 0, 3, 3, true, false},    /* all have two cards */
+        {OVERLAY, LAN, 90, 0, 20, 40, true, false}, /* too many to tell */
+        {OVERLAY, LAN, 90, 0, 1, 40, true, true},   /* one visitor in a large cluster */
+        {OVERLAY, DOCKER, 2, 0, 1, 1, true, false}, /* a container loses a tie */
+        {DOCKER, OVERLAY, 2, 0, 1, 1, true, true},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        reset(state);
+        meet_at(rows[i].present, rows[i].is_visit, 0);
+        assert_true(settles_at(6, rows[i].present, OWN_MET));
+        confirm();
+
+        keep_company(rows[i].alive, rows[i].failed, 10);
+        call_at(rows[i].rival, rows[i].there, 10);
+        call_at(rows[i].present, rows[i].here, 11);
+        assert_true(settles_at(21, rows[i].present, OWN_RECORDED));
+        assert_true(rows[i].moves ? settles_at(22, rows[i].rival, OWN_POLLED) : settles_at(22, rows[i].present, OWN_RECORDED));
+        assert_true(own_address_deadline(&own) == UINT64_MAX);
+    }
+}
+
+static void one_member_holds_a_node_at_its_default(void **state)
+{
+    (void)state;
+    assert_true(settles_at(0, LAN, OWN_DEFAULT));
+    confirm();
+    assert_false(own_address_needs_notes(&own));
+
+    keep_company(4, 0, 0);
+    call_at(OVERLAY, 3, 0);
+    call_at(LAN, 1, 0);
+    assert_true(settles_at(60, LAN, OWN_RECORDED));
+
+    keep_company(3, 1, 60);
+    call_at(OVERLAY, 3, 60);
+    assert_true(settles_at(120, LAN, OWN_RECORDED));
+
+    keep_company(3, 0, 120);
+    call_at(OVERLAY, 3, 120);
+    assert_true(settles_at(180, OVERLAY, OWN_POLLED));
+}
+
+static void only_a_deserted_address_is_given_back(void **state)
+{
+    static const struct {
+        unsigned card, failed;
+        bool is_visit, is_reached, returns;
+    } rows[] = {
+        {OVERLAY, 0, true, true, true},   /* the visitor has left */
+        {OVERLAY, 0, false, true, false}, /* the node's own seed has left */
+        {OVERLAY, 1, true, true, false},  /* the VPN may be down */
+        {OVERLAY, 1, true, false, true},  /* nobody ever came there */
+        {DOCKER, 1, true, true, true},    /* the container was killed */
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        reset(state);
+        meet_at(rows[i].card, rows[i].is_visit, 0);
+        assert_true(settles_at(6, rows[i].card, OWN_MET));
+        if (rows[i].is_reached) {
+            confirm();
+        }
+
+        keep_company(0, rows[i].failed, 10);
+        assert_false(settles_at(29, LAN, OWN_RETURNED));
+        assert_int_equal(settles_at(30, LAN, OWN_RETURNED), rows[i].returns);
+    }
+}
+
+static void visits_may_repeat_and_short_ones_move_nothing(void **state)
+{
+    (void)state;
+    for (uint64_t at = 0; at < 1000; at += 100) {
+        meet_at(OVERLAY, true, at);
+        keep_company(0, 0, at + 2);
+        assert_true(settles_at(at + 6, LAN, OWN_PRESENT));
+
+        meet_at(OVERLAY, true, at + 10);
+        assert_true(settles_at(at + 16, OVERLAY, OWN_MET));
+        keep_company(0, 0, at + 20);
+        assert_true(settles_at(at + 40, LAN, OWN_RETURNED));
+    }
+}
+
+static void a_network_takes_a_floating_address_only_by_name_or_in_need(void **state)
+{
+    (void)state;
+    cards[PUBLIC] = (struct host_address){.address = {.bytes = {10, 1, 0, 100}, .size = 4}, .subnet_bits = 32, .interface = "eth1:vip"};
+    own.recorded = cards[PUBLIC].address;
+    assert_true(network_parse("10.1.0.0/24", &own.given_scope.network));
+    host.count = LAN;
+    assert_true(settles_at(0, PUBLIC, OWN_GIVEN));
+    host.count = CARDS;
+    assert_true(settles_at(1, LAN, OWN_GIVEN));
+
+    struct host_scope named = {0};
+    assert_true(network_parse("10.1.0.100/24", &named.network));
+    assert_ptr_equal(host_best_in(&host, &named), &cards[PUBLIC]);
+
+    snprintf(cards[PUBLIC].interface, sizeof cards[PUBLIC].interface, "tailscale0");
+    assert_ptr_equal(host_best_in(&host, &own.given_scope), &cards[PUBLIC]);
+}
+
 static void a_lone_node_returns_to_its_default_and_stays(void **state)
 {
     (void)state;
@@ -122,14 +257,14 @@ static void a_lone_node_returns_to_its_default_and_stays(void **state)
     assert_true(settles_at(0, OVERLAY, OWN_RECORDED));
     confirm();
 
-    assert_true(own_address_note_alone(&own));
-    own_address_note_meeting(&own, &cards[LAN].address, 10 * SECOND);
+    keep_company(0, 0, 5);
+    own_address_note_meeting(&own, &cards[LAN].address, false, 10 * SECOND);
     assert_true(settles_at(15, OVERLAY, OWN_RECORDED));
     assert_true(settles_at(16, LAN, OWN_MET));
     confirm();
 
-    assert_false(own_address_note_alone(&own));
-    own_address_note_meeting(&own, &cards[OVERLAY].address, 20 * SECOND);
+    keep_company(0, 0, 18);
+    own_address_note_meeting(&own, &cards[OVERLAY].address, false, 20 * SECOND);
     assert_true(settles_at(200, LAN, OWN_RECORDED));
 }
 
@@ -151,7 +286,7 @@ static void a_given_network_beats_all_evidence(void **state)
     own.recorded = cards[OVERLAY].address;
     assert_true(network_parse("10.0.0.0/8", &own.given_scope.network));
     assert_true(settles_at(0, LAN, OWN_GIVEN));
-    own_address_note_meeting(&own, &cards[OVERLAY].address, 0);
+    own_address_note_meeting(&own, &cards[OVERLAY].address, false, 0);
     assert_true(settles_at(100, LAN, OWN_GIVEN));
     host.count = DOCKER;
     assert_true(settles_at(101, LAN, OWN_GIVEN));
@@ -180,6 +315,11 @@ int main(void)
         cmocka_unit_test_setup(a_node_moves_only_if_nothing_arrives, reset),
         cmocka_unit_test_setup(a_node_moves_three_times_and_never_to_a_passing_address, reset),
         cmocka_unit_test_setup(a_record_gets_more_patience_and_may_come_late, reset),
+        cmocka_unit_test_setup(a_poll_weighs_the_stranded_against_the_served, reset),
+        cmocka_unit_test_setup(one_member_holds_a_node_at_its_default, reset),
+        cmocka_unit_test_setup(only_a_deserted_address_is_given_back, reset),
+        cmocka_unit_test_setup(visits_may_repeat_and_short_ones_move_nothing, reset),
+        cmocka_unit_test_setup(a_network_takes_a_floating_address_only_by_name_or_in_need, reset),
         cmocka_unit_test_setup(a_lone_node_returns_to_its_default_and_stays, reset),
         cmocka_unit_test_setup(the_list_counts_once_and_only_without_a_record, reset),
         cmocka_unit_test_setup(a_given_network_beats_all_evidence, reset),

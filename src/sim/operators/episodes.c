@@ -5,6 +5,7 @@
 #include "sim/operators/episodes.h"
 
 #include "sim/operators/procedures.h"
+#include "sim/operators/visits.h"
 
 #define EPISODE_US 40000000U /* of --duration stands for one episode */
 #define EPISODES_MAX (FLEET_MACHINES - EPISODES_NODES_MAX)
@@ -103,6 +104,8 @@ void episodes_run(const struct search_draft *draft, const struct search_options 
         faults[i] = run_episode(&op, list, count);
         result->faults += (uint32_t)count;
     }
+    visits_run(draft->cluster.world.seed, audit.checkers, options->is_traced);
+
     result->converged_s = (double)audit.longest_wait_us / 1e6;
     search_result_take(result, audit.fleet.cluster, audit.checkers);
     for (uint64_t i = 0; i < episodes; i++) {

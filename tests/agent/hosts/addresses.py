@@ -51,7 +51,7 @@ def at_home(lab, name, number, lan_address=None):
 
 def await_record(machine, address):
     record = machine.data / "own-address"
-    within(f"{machine.name} records {address}", lambda: record.exists() and record.read_text().split()[-1] == address)
+    within(f"{machine.name} records {address}", lambda: record.exists() and record.read_text().split()[1] == address)
 
 
 def own_address(machine):
@@ -146,6 +146,40 @@ def a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay(lab, restarts=False
 
 def a_seed_returns_to_its_lan_after_a_restart_too(lab):
     a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay(lab, restarts=True)
+
+
+def a_visitor_that_stays_does_not_keep_the_seed_from_its_lan(lab):
+    """The seed has borrowed its address in an earlier run, so one host on the LAN is enough."""
+    a = in_both(lab, "a", 2)
+    a.data.mkdir()
+    (a.data / "own-address").write_bytes((SAMPLES / "own-address-borrowed").read_bytes())
+    a.start_with_data()
+    visitor = at_home(lab, "v", 9).start("--bind", "100.64.0.9", *join("100.64.0.2"))
+    expect_cluster({a: "100.64.0.2", visitor: "100.64.0.9"})
+
+    w = lan_witness(lab, "-join", "192.168.1.2")
+    await_record(a, "192.168.1.2")
+    within("the LAN has the seed", lambda: w.members().get("a") == "192.168.1.2")
+
+
+def a_server_serves_a_container_and_then_returns(lab):
+    a = Machine(lab, "a", "eth0 lan 192.168.1.1/24", "docker1 guests 172.18.0.1/16").start_with_data()
+    job = Machine(lab, "job", "eth0 guests 172.18.0.2/16").start(*join("172.18.0.1"))
+    await_record(a, "172.18.0.1")
+    assert "borrowed" in (a.data / "own-address").read_text()
+
+    job.stop(signal.SIGINT)
+    within("it returns", lambda: own_address(a) == "192.168.1.1")
+    assert own_address(a.restart()) == "192.168.1.1"
+
+
+def a_visitor_on_the_lan_leaves_an_overlay_alone(lab):
+    homes = {at_home(lab, f"n{i}", i).start(*join("100.64.0.1")): f"100.64.0.{i}" for i in (1, 2, 3)}
+    expect_cluster(homes)
+    seed = next(iter(homes))
+    Machine(lab, "v", "eth0 home1 192.168.1.77/16").start(*join("192.168.1.10"))
+    within("the visitor has joined", lambda: "v" in seed.members())
+    throughout(4 * BEYOND_PATIENCE_S, "the seed stays", lambda: own_address(seed) == "100.64.0.1")
 
 
 def a_later_move_leaves_the_former_peer_alone(lab):
@@ -353,6 +387,17 @@ def a_network_keeps_its_address_and_takes_a_port(lab):
     assert not a.logged("waiting for up to")
 
 
+def a_network_skips_a_floating_address(lab):
+    a = Machine(lab, "a", "eth0 lan 10.0.0.100/32").start_with_data("--bind", "10.0.0.0/24")
+    await_record(a, "10.0.0.100")
+    a.shell("ip address add 10.0.0.1/24 dev eth0")
+    within("it takes its lease", lambda: own_address(a) == "10.0.0.1")
+    for flag in "--bind", "--advertise":
+        for network, wanted in ("10.0.0.100/24", "10.0.0.100"), ("10.0.0.0/24", "10.0.0.1"):
+            a.stop()
+            assert own_address(a.start_with_data(flag, network)) == wanted
+
+
 def a_bound_node_never_advertises_its_other_card(lab):
     a = Machine(lab, "a", "eth0 lan 10.0.0.5/24", "eth1 overlay 10.1.0.5/24").start("--iface", "eth1", "--advertise", "10.0.0.0/8")
     a.shell("ip address flush dev eth1; ip address add 10.1.0.6/24 dev eth1")
@@ -409,20 +454,24 @@ def discovery_follows_bind(lab):
     within("the default route still serves", lambda: "n2" in apart.members())
 
 
-QUICK = [a_cable_beside_wifi_changes_nothing, without_a_record_the_cluster_remembers,
+QUICK = [a_server_serves_a_container_and_then_returns, a_visitor_that_stays_does_not_keep_the_seed_from_its_lan,
+         a_cable_beside_wifi_changes_nothing, without_a_record_the_cluster_remembers,
          hosts_in_different_homes_move_to_their_overlay,
          the_route_to_a_seed_moves_nobody, an_agent_waits_for_its_network_and_follows_it, a_network_keeps_its_address_and_takes_a_port,
          mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind, the_default_applies_without_the_flag_or_the_link,
-         many_ipv6_addresses_cost_little, a_bound_node_never_advertises_its_other_card, the_wait_names_the_card_that_lacks_the_network]
+         many_ipv6_addresses_cost_little, a_bound_node_never_advertises_its_other_card, the_wait_names_the_card_that_lacks_the_network,
+         a_network_skips_a_floating_address]
 SLOW = [the_recipe_for_an_overlay_works, the_wait_ends_after_a_minute, a_lossy_wan_moves_nobody, only_a_record_outlasts_a_blocked_lan,
         blocked_udp_moves_nobody, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay, a_seed_returns_to_its_lan_after_a_restart_too,
         a_private_card_is_taken_only_on_request, a_first_node_without_seeds_moves_too, a_program_follows_the_same_table,
         two_nodes_find_each_other_after_one_join,
         tasks_of_a_swarm_leave_the_ingress_network, hosts_that_only_ipv6_connects_move_there, a_scanner_at_home_confirms_nothing,
-        the_remedy_names_the_network_where_a_lan_hides_the_overlay, a_later_move_leaves_the_former_peer_alone]
+        the_remedy_names_the_network_where_a_lan_hides_the_overlay, a_later_move_leaves_the_former_peer_alone,
+        a_visitor_on_the_lan_leaves_an_overlay_alone]
 WITHOUT_WITNESS = [the_recipe_for_an_overlay_works, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay,
                    a_network_keeps_its_address_and_takes_a_port, mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind,
                    the_wait_ends_after_a_minute, two_nodes_find_each_other_after_one_join, a_seed_returns_to_its_lan_after_a_restart_too,
                    many_ipv6_addresses_cost_little, a_later_move_leaves_the_former_peer_alone, a_bound_node_never_advertises_its_other_card,
-                   the_wait_names_the_card_that_lacks_the_network]
+                   the_wait_names_the_card_that_lacks_the_network, a_network_skips_a_floating_address,
+                   a_server_serves_a_container_and_then_returns, a_visitor_on_the_lan_leaves_an_overlay_alone]
 WITNESSED = [test for test in QUICK + SLOW if test not in WITHOUT_WITNESS]

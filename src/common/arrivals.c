@@ -2,7 +2,7 @@
  *
  * See arrivals.h.
  */
-#include "driver/net/arrivals.h"
+#include "common/arrivals.h"
 
 #include "core/base/bytes.h"
 
@@ -13,7 +13,7 @@ uint64_t arrivals_count_refused(const struct hearsay_node *node)
            c->drop_unknown_type + c->drop_malformed + c->drop_not_for_us + c->drop_stream_bad + c->drop_foreign + c->drop_network;
 }
 
-bool arrivals_has_company(const struct hearsay_node *node)
+static bool arrivals_has_company(const struct hearsay_node *node)
 {
     struct hearsay_member member;
     for (size_t position = 0; hearsay_next_member(node, &position, &member);) {
@@ -22,6 +22,31 @@ bool arrivals_has_company(const struct hearsay_node *node)
         }
     }
     return false;
+}
+
+void arrivals_note_company(struct own_address *own, const struct hearsay_node *node, uint64_t now)
+{
+    struct own_company company = {0};
+    struct hearsay_member member;
+    for (size_t position = 0; hearsay_next_member(node, &position, &member);) {
+        if (!member.is_self) {
+            company.alive += member.status == HEARSAY_ALIVE;
+            company.suspect += member.status == HEARSAY_SUSPECT;
+            company.failed += member.status == HEARSAY_FAILED;
+        }
+    }
+    own_address_note_company(own, company, now);
+}
+
+bool arrivals_note_event(struct own_address *own, const struct hearsay_node *node, const struct hearsay_event *event, uint64_t now)
+{
+    bool is_loss = event->type == HEARSAY_MEMBER_LEAVE || event->type == HEARSAY_MEMBER_FAILED || event->type == HEARSAY_MEMBER_REAP;
+    if (!is_loss || event->member.is_self || !own_address_is_automatic(own) || arrivals_has_company(node)) {
+        return false;
+    }
+
+    arrivals_note_company(own, node, now);
+    return true;
 }
 
 /* Hosts in different networks may have one address. Then the node talks to itself. A connection does not show its sender's port. */
@@ -38,8 +63,14 @@ bool arrivals_note(struct own_address *own, const struct hearsay_node *node, con
     }
 
     bool is_at_present = path->local.size == 0 || address_same_host(&path->local, &own->present.address); /* in doubt, it stays */
+    bool opens_poll = !is_at_present && own->is_confirmed && !own->poll.is_open && host_address_is_routable(&path->local);
+    if (opens_poll || own_address_is_alone(own)) {
+        arrivals_note_company(own, node, now);
+    }
+
+    own_address_note_caller(own, &path->from, is_at_present ? &own->present.address : &path->local, now);
     if (!is_at_present) {
-        own_address_note_meeting(own, &path->local, now);
+        own_address_note_meeting(own, &path->local, path->way != BY_DIALLED_STREAM, now);
     } else if (path->way != BY_DIALLED_STREAM) {
         own_address_note_reached(own);
     }
