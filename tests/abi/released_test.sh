@@ -16,7 +16,8 @@ watch=
 command -v valgrind >/dev/null && watch='valgrind --quiet --error-exitcode=9 --leak-check=full'
 
 release=0
-for headers in tests/abi/released tests/abi/released_2 tests/abi/released_3 tests/abi/released_4 tests/abi/released_5 tests/abi/released_6 include; do
+for headers in tests/abi/released tests/abi/released_2 tests/abi/released_3 tests/abi/released_4 tests/abi/released_5 tests/abi/released_6 \
+    tests/abi/released_7 include; do
     release=$((release + 1))
     # shellcheck disable=SC2046 # a list of flags
     gcc -std=gnu11 -g -O2 -fstack-protector-strong -DRELEASE=$release -I"$root/$headers" "$root/tests/abi/program.c" "$library" \
