@@ -258,6 +258,21 @@ def start() -> None:
         row(f"memory with {count} keys", "MiB", ours[1], peer, theirs[1], 0.35 if peer and not IS_QUICK else None)
 
 
+def expired() -> None:
+    """An agent starts with what three days of keys with a TTL have left behind: one or ten of them a second."""
+    for count in (259200,) if IS_QUICK else (259200, 2592000):
+        folder = work / str(count)
+        folder.mkdir()
+        output(Path(PROGRAM).parent / "bench/expired-store", folder, count)
+
+        [server] = hearsay(1, f"--data-dir {folder}")
+        row(f"CPU to start with {count:,} expired keys", "s", cpu_s([server]))
+        row("memory", "MiB", server.mib("VmRSS"))
+        row("memory at its peak", "MiB", server.mib("VmHWM"))
+        row("disk", "MiB", sum(file.stat().st_size for file in folder.glob("store.db*")) / 2**20)
+        server.process.kill()
+
+
 def watchers() -> None:
     """5,000 blocking reads wait for one key while others are written."""
     def write_us(server: Server) -> float:
@@ -343,7 +358,7 @@ def packet() -> None:
     row("a ping or an ack", "instr.", (instructions(160) - instructions(60)) / (100 * 20 * 2), most=5500)
 
 
-BENCHMARKS = {function.__name__: function for function in (kv, burst, replicate, start, watchers, answers, send, packet)}
+BENCHMARKS = {function.__name__: function for function in (kv, burst, replicate, start, expired, watchers, answers, send, packet)}
 signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the servers end too
 resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
 with ExitStack() as stack:
