@@ -61,6 +61,7 @@ void find_refusals(struct incidents *all);
 void rule_address_in_use(struct incidents *all, uint32_t p);
 /* incident_series.c: what happens again and again. */
 void rule_restart_loop(struct incidents *all, uint32_t p);
+void rule_orderly_cycles(struct incidents *all, uint32_t p);
 void rule_flapping(struct incidents *all, uint32_t p);
 void add_histories(struct incidents *all);
 /* incident_delays.c: slow members and links. */

@@ -177,6 +177,7 @@ void incidents_find(const struct evidence *e, struct incidents *out)
     find_shared_addresses(out);
     find_refusals(out);
     apply(out, rule_restart_loop);
+    apply(out, rule_orderly_cycles);
     apply(out, rule_left);
     find_reported(out, CAUSE_SEND_REFUSED, FACTS(SEND_REFUSED));
     apply(out, rule_process_gone);

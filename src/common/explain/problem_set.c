@@ -21,6 +21,13 @@ static const char *subject_of(const char *about, const char *text)
     return about[0] == '\0' ? text : about;
 }
 
+/* Release 0.6.0 calls a periodic job unstable. Only the text tells that report from one about crashes. */
+static bool is_about_orderly_cycles(const char *id, const char *text)
+{
+    const char *ending = strrchr(text, ',');
+    return strcmp(id, "member-unstable") == 0 && ending != NULL && strcmp(ending, ", each after a leave.") == 0;
+}
+
 static void add_report(struct problem_set *set, const char *member, json_t *report, json_int_t their_ms, json_int_t our_ms)
 {
     const char *id, *severity, *about, *text, *remedy;
@@ -32,6 +39,10 @@ static void add_report(struct problem_set *set, const char *member, json_t *repo
         set->omitted++;
         return;
     }
+    if (is_about_orderly_cycles(id, text)) {
+        return;
+    }
+
     since_ms = since_ms < their_ms ? our_ms - (their_ms - since_ms) : our_ms;
     bool is_critical = strcmp(severity, "critical") == 0;
     size_t first = is_critical ? 0 : set->critical_count, end = is_critical ? set->critical_count : set->count, i = first;
