@@ -5,6 +5,7 @@
 A digest covers every packet, event and counter of a run. The exit code is 1 if one differs.
 """
 import argparse
+import hashlib
 import json
 import os
 import re
@@ -58,16 +59,22 @@ def of_scenarios(build: Path) -> Digests:
     return {f"build/tests/sim/digests 1 | grep '^{name} '": digest for name, digest in found}
 
 
+def of_incidents(build: Path) -> Digests:
+    """Covers the evidence and every sentence of the diagnosis. A miss prints the program's path, which differs between builds."""
+    shown = output_of(build, 'tests/sim/incidents_test', '1', '111', '--show').replace(str(build), 'build')
+    return {'build/tests/sim/incidents_test 1 111 --show': hashlib.sha256(shown.encode()).hexdigest()}
+
+
 def measure(build: Path) -> Digests:
     targets = subprocess.check_output(['ninja', '-C', build, '-t', 'targets', 'all'], text=True)
     stories = re.findall(r'^(tests/\w+/story_\w+_test): ', targets, re.MULTILINE)
-    made = subprocess.run(['ninja', '-C', build, 'hearsay', 'tests/sim/digests', 'tests/sim/stored', *stories], stdout=subprocess.PIPE,
-                          text=True, check=False)
+    made = subprocess.run(['ninja', '-C', build, 'hearsay', 'tests/sim/digests', 'tests/sim/stored', 'tests/sim/incidents_test', *stories],
+                          stdout=subprocess.PIPE, text=True, check=False)
     if made.returncode != 0:
         sys.exit(f'{made.stdout[-4000:]}\nsame: the build in {build} failed')
 
     jobs: list[tuple[Callable[..., Digests], tuple[object, ...]]] = [(of_search, search) for search in SEARCHES]
-    jobs += [(of_scenarios, ())] + [(of_stories, (story,)) for story in stories]
+    jobs += [(of_scenarios, ()), (of_incidents, ())] + [(of_stories, (story,)) for story in stories]
     jobs += [(of_stored, (path,)) for path in sorted((ROOT / 'tests/sim/stored').glob('*.txt'))]
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         parts = [pool.submit(measure_part, build, *arguments) for measure_part, arguments in jobs]

@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Compares the diagnosis of stored evidence with its whole expected text: incident_samples_test DIRECTORY [--write]
+ *
+ * NAME.json holds what the agent n1 knows: `members` (name, address, status, age of the status), the `documents` of GET /v1/problems by
+ * member, and optionally `knocks`, its own test connections (outcome, member, count, total). NAME.txt holds the incidents of the cluster,
+ * the problems, and the conclusion about the member in `focus`. --write stores the present texts; read their diff.
+ */
+#include "common/explain/incident_json.h"
+#include "common/explain/problem_set.h"
+#include "core/base/check.h"
+
+#include <glob.h>
+#include <unistd.h>
+
+#define NOW_MS 10000000
+
+struct sample {
+    struct evidence *evidence;
+    struct problem_set problems;
+    uint32_t focus;
+};
+
+static unsigned index_of(const char *word, const char *const *words, unsigned count)
+{
+    unsigned i = 0;
+    while (i < count && (words[i] == NULL || strcmp(words[i], word) != 0)) {
+        i++;
+    }
+    CHECK(i < count);
+    return i;
+}
+
+static void read_member(struct evidence *e, json_t *row)
+{
+    static const char *const statuses[] = {[HEARSAY_ALIVE] = "alive", [HEARSAY_LEFT] = "left", [HEARSAY_FAILED] = "failed"};
+    const char *name, *address, *status;
+    int age_ms;
+    CHECK(json_unpack(row, "[sssi]", &name, &address, &status, &age_ms) == 0);
+
+    uint32_t party = evidence_party(e, name);
+    evidence_place(e, party, address, bytes_of("", 0));
+    e->parties[party].status = (enum hearsay_status)index_of(status, statuses, sizeof statuses / sizeof *statuses);
+    e->parties[party].since_ms = NOW_MS - age_ms;
+}
+
+static void read_knock(struct evidence *e, json_t *row)
+{
+    static const char *const outcomes[FACT_OTHER] = {
+        [FACT_REFUSED] = "refused", [FACT_OCCUPIED] = "occupied", [FACT_NO_ROUTE] = "no-route", [FACT_LATE] = "late"};
+    const char *outcome, *name;
+    int count, total;
+    CHECK(json_unpack(row, "[ssii]", &outcome, &name, &count, &total) == 0);
+
+    enum fact_kind kind = (enum fact_kind)index_of(outcome, outcomes, FACT_OTHER);
+    evidence_add(e, (struct fact){kind, e->asker, evidence_find(e, name), NOW_MS, NOW_MS, (uint32_t)count, .total = (uint32_t)total});
+}
+
+static struct sample read_sample(const char *path)
+{
+    struct sample s = {.evidence = evidence_create("n1", NOW_MS)};
+    json_t *root = json_load_file(path, 0, NULL), *members, *documents, *knocks = NULL;
+    const char *focus;
+    CHECK(json_unpack(root, "{s:s, s:o, s:o, s?o !}", "focus", &focus, "members", &members, "documents", &documents, "knocks", &knocks) ==
+          0);
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        read_member(s.evidence, json_array_get(members, i));
+    }
+    for (void *at = json_object_iter(documents); at != NULL; at = json_object_iter_next(documents, at)) {
+        char *document = must(json_dumps(json_object_iter_value(at), 0));
+        evidence_read_bytes(s.evidence, json_object_iter_key(at), bytes_of_string(document), NOW_MS);
+        (void)problem_set_add(&s.problems, json_object_iter_key(at), bytes_of_string(document), NOW_MS);
+        free(document);
+    }
+    for (size_t i = 0; i < json_array_size(knocks); i++) {
+        read_knock(s.evidence, json_array_get(knocks, i));
+    }
+
+    s.focus = evidence_party(s.evidence, focus);
+    json_decref(root);
+    return s;
+}
+
+static void diagnose(const struct sample *s, uint32_t focus, struct incidents *found)
+{
+    s->evidence->focus = focus;
+    incidents_find(s->evidence, found);
+
+    for (size_t i = 0; i < s->problems.count; i++) {
+        const struct shared_problem *p = &s->problems.at[i];
+        incidents_absorb(found, problem_explained_by(p, found), p->is_critical ? WEIGHT_CRITICAL : WEIGHT_WARNING);
+    }
+}
+
+static void describe_cluster(const struct sample *s, struct text *out)
+{
+    static const char *const weights[] = {"note", "warning", "critical"};
+    struct incidents found;
+    diagnose(s, NOBODY, &found);
+    incidents_select(&found);
+
+    for (const struct incident *i = found.at; i < found.at + found.count; i++) {
+        text_printf(out, "%s %s: ", weights[i->weight], causes[i->cause].id);
+        incident_sentence(s->evidence, i, out);
+        text_puts(out, "\n");
+    }
+    for (size_t i = 0; i < s->problems.count; i++) {
+        int index = problem_explained_by(&s->problems.at[i], &found);
+        text_printf(out, "%s is explained by %s\n", s->problems.at[i].id, index < 0 ? "nothing" : causes[found.at[index].cause].id);
+    }
+    incidents_deinit(&found);
+}
+
+static void describe_member(const struct sample *s, struct text *out)
+{
+    const char *name = s->evidence->parties[s->focus].name;
+    struct text symptoms = {0}, conclusion = {0};
+    struct incidents found;
+    diagnose(s, s->focus, &found);
+    problem_set_symptoms(&s->problems, &found, name, &symptoms);
+    incidents_select(&found);
+
+    incidents_conclusion(&found, &symptoms, &conclusion);
+    text_printf(out, "-- why %s\n%s\n", name, conclusion.data);
+
+    incidents_deinit(&found);
+    text_deinit(&symptoms);
+    text_deinit(&conclusion);
+}
+
+static struct text describe(const struct sample *s)
+{
+    struct text out = {0};
+    text_puts(&out, "-- status\n");
+    describe_cluster(s, &out);
+    describe_member(s, &out);
+    return out;
+}
+
+static bool is_as_stored(const char *sample_path, const char *said, bool is_writing)
+{
+    char path[4096], stored[8192];
+    snprintf(path, sizeof path, "%.*s.txt", (int)(strlen(sample_path) - strlen(".json")), sample_path);
+    FILE *file = fopen(path, is_writing ? "w" : "r");
+    if (file == NULL) {
+        perror(path);
+        return false;
+    }
+    if (is_writing) {
+        fputs(said, file);
+        return fclose(file) == 0;
+    }
+
+    stored[fread(stored, 1, sizeof stored - 1, file)] = '\0';
+    fclose(file);
+    bool is_same = strcmp(stored, said) == 0;
+    if (!is_same) {
+        printf("%s expects:\n%s\nbut the diagnosis is:\n%s\n", path, stored, said);
+    }
+    return is_same;
+}
+
+int main(int argc, char **argv)
+{
+    glob_t paths;
+    bool is_good = true, is_writing = argc == 3 && strcmp(argv[2], "--write") == 0;
+    if (argc != 2 + is_writing || chdir(argv[1]) != 0 || glob("*.json", 0, NULL, &paths) != 0) {
+        fputs("usage: incident_samples_test DIRECTORY [--write]\n", stderr);
+        return 2;
+    }
+
+    for (size_t i = 0; i < paths.gl_pathc; i++) {
+        struct sample s = read_sample(paths.gl_pathv[i]);
+        struct text said = describe(&s);
+        is_good &= is_as_stored(paths.gl_pathv[i], said.data, is_writing);
+
+        text_deinit(&said);
+        problem_set_deinit(&s.problems);
+        evidence_destroy(s.evidence);
+    }
+
+    globfree(&paths);
+    return is_good ? 0 : 1;
+}
