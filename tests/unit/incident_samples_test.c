@@ -5,6 +5,8 @@
  * NAME.json holds what the agent n1 knows: `members` (name, address, status, age of the status), the `documents` of GET /v1/problems by
  * member, and optionally `knocks`, its own test connections (outcome, member, count, total). NAME.txt holds the incidents of the cluster,
  * the problems, and the conclusion about the member in `focus`. --write stores the present texts; read their diff.
+ *
+ * Each rule must also matter: without it, the text of some sample must change.
  */
 #include "common/explain/incident_json.h"
 #include "common/explain/problem_set.h"
@@ -19,6 +21,7 @@ struct sample {
     struct evidence *evidence;
     struct problem_set problems;
     uint32_t focus;
+    const struct incident_rule *skipped; /* or NULL */
 };
 
 static unsigned index_of(const char *word, const char *const *words, unsigned count)
@@ -85,7 +88,12 @@ static struct sample read_sample(const char *path)
 static void diagnose(const struct sample *s, uint32_t focus, struct incidents *found)
 {
     s->evidence->focus = focus;
-    incidents_find(s->evidence, found);
+    *found = (struct incidents){.evidence = s->evidence};
+    for (const struct incident_rule *rule = incident_rules; rule->name != NULL; rule++) {
+        if (rule != s->skipped) {
+            incidents_apply(found, rule);
+        }
+    }
 
     for (size_t i = 0; i < s->problems.count; i++) {
         const struct shared_problem *p = &s->problems.at[i];
@@ -161,6 +169,29 @@ static bool is_as_stored(const char *sample_path, const char *said, bool is_writ
     return is_same;
 }
 
+static bool is_changed_without(struct sample s, const struct incident_rule *rule)
+{
+    struct text with = describe(&s);
+    s.skipped = rule;
+    struct text without = describe(&s);
+
+    bool is_changed = strcmp(with.data, without.data) != 0;
+    text_deinit(&with);
+    text_deinit(&without);
+    return is_changed;
+}
+
+static bool is_needed(const struct incident_rule *rule, const struct sample *samples, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (is_changed_without(samples[i], rule)) {
+            return true;
+        }
+    }
+    printf("no sample needs the rule %s: add one, or delete the rule\n", rule->name);
+    return false;
+}
+
 int main(int argc, char **argv)
 {
     glob_t paths;
@@ -170,16 +201,22 @@ int main(int argc, char **argv)
         return 2;
     }
 
+    struct sample *samples = must(calloc(paths.gl_pathc, sizeof *samples));
     for (size_t i = 0; i < paths.gl_pathc; i++) {
-        struct sample s = read_sample(paths.gl_pathv[i]);
-        struct text said = describe(&s);
+        samples[i] = read_sample(paths.gl_pathv[i]);
+        struct text said = describe(&samples[i]);
         is_good &= is_as_stored(paths.gl_pathv[i], said.data, is_writing);
-
         text_deinit(&said);
-        problem_set_deinit(&s.problems);
-        evidence_destroy(s.evidence);
+    }
+    for (const struct incident_rule *rule = incident_rules; rule->name != NULL; rule++) {
+        is_good &= is_needed(rule, samples, paths.gl_pathc);
     }
 
+    for (size_t i = 0; i < paths.gl_pathc; i++) {
+        problem_set_deinit(&samples[i].problems);
+        evidence_destroy(samples[i].evidence);
+    }
+    free(samples);
     globfree(&paths);
     return is_good ? 0 : 1;
 }

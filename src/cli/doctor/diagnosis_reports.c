@@ -22,12 +22,9 @@ static bool is_in_a_view(const struct census *c, const char *name)
  * and what can be intended, such as a set of one, or some members that do not probe. */
 static enum severity severity_of(const struct census *c, const struct shared_problem *p)
 {
-    static const char *const notes[] = {"wrong-key", "wrong-label", "network-refused", "cpu-starved", "member-unstable", "alone"};
-    bool is_note = strcmp(p->id, "setting-unsafe") == 0 && p->node_count < c->view_count;
+    bool is_note = symptom_of(p->id)->is_note;
+    is_note |= strcmp(p->id, "setting-unsafe") == 0 && p->node_count < c->view_count;
     is_note |= strcmp(p->id, "member-failed") == 0 && is_in_a_view(c, p->about);
-    for (size_t i = 0; i < sizeof notes / sizeof notes[0]; i++) {
-        is_note |= strcmp(p->id, notes[i]) == 0;
-    }
     return is_note ? FINDING_NOTE : p->is_critical ? FINDING_PROBLEM : FINDING_WARNING;
 }
 

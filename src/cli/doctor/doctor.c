@@ -130,13 +130,9 @@ static bool may_pass(const struct census *c, const struct findings *f)
             return false;
         }
     }
-    static const char *const kinds[] = {"views",         "unheard", "fragments",   "name-conflict", "left-but-answers", "address-conflict",
-                                        "state-differs", "slow",    "suspected",   "address-reused"};
     size_t passing = 0;
     for (size_t i = 0; i < f->count; i++) {
-        for (size_t k = 0; k < sizeof kinds / sizeof kinds[0]; k++) {
-            passing += f->at[i].severity != FINDING_NOTE && strcmp(f->at[i].kind, kinds[k]) == 0;
-        }
+        passing += f->at[i].severity != FINDING_NOTE && symptom_of(f->at[i].kind)->may_pass;
     }
     return passing > 0 && passing == findings_serious(f);
 }

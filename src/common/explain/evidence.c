@@ -4,57 +4,6 @@
  */
 #include "common/explain/evidence.h"
 
-#define WORD_OF_SIGHTING(kind, word, series_s) [FACT_##kind] = " " word " ",
-
-enum fact_kind evidence_kind(const char *id)
-{
-    static const char *const ids[FACT_OTHER] = {
-        [FACT_ABSENCE] = " member-failed down unreachable suspected buried-alive one-way still-believed seed-silent silent frozen unheard ",
-        [FACT_VIEWS] = " views ",
-        [FACT_ISOLATED] = " isolated cut-off too-few-members ",
-        [FACT_SPLIT] = " split-brain ",
-        [FACT_CONFLICT] = " name-conflict ",
-        [FACT_WRONG_KEY] = " wrong-key ",
-        [FACT_WRONG_LABEL] = " wrong-label ",
-        [FACT_UNJOINED] = " not-joined ",
-        [FACT_OUTSIDE] = " network-refused ",
-        [FACT_TURNED_AWAY] = " key label plaintext ",
-        [FACT_SEND_REFUSED] = " send-refused ",
-        [FACT_ADDRESS] = " address-unreachable ",
-        [FACT_UNSTABLE] = " member-unstable restless tags-differ ",
-        [FACT_STARVED] = " cpu-starved ",
-        [FACT_BUSY] = " busy slow answers-late ",
-        [FACT_LOSS] = " packet-loss ",
-        [FACT_NO_UDP] = " udp-blocked ",
-        [FACT_NO_TCP] = " tcp-blocked ",
-        [FACT_NO_LARGE] = " large-packets-lost ",
-        [FACT_NO_PATH] = " no-direct-path ",
-        [FACT_DISK_FULL] = " disk-full ",
-        [FACT_NOT_SAVED] = " file-not-saved ",
-        [FACT_STORE] = " store-incomplete store-differs ",
-        [FACT_CLOCK] = " clock-wrong ",
-        [FACT_SKEW] = " clock-differs clock-skew ",
-        [FACT_DATED] = " entries-dated-ahead ",
-        [FACT_HANDLER] = " handler-failing ",
-        [FACT_OUSTED] = " evicted ",
-        [FACT_LINGERS] = " left-but-answers ",
-        [FACT_SHARED] = " address-conflict ",
-        [FACT_REUSED] = " foreign-cluster address-reused ",
-        [FACT_DESCRIPTORS] = " few-descriptors ",
-        SIGHTINGS(WORD_OF_SIGHTING)};
-    char word[32];
-    unsigned kind = snprintf(word, sizeof word, " %s ", id) < (int)sizeof word ? 0 : FACT_OTHER;
-    while (kind < FACT_OTHER && (ids[kind] == NULL || strstr(ids[kind], word) == NULL)) {
-        kind++;
-    }
-    return (enum fact_kind)kind;
-}
-
-const char *evidence_subject(enum fact_kind kind, const char *reporter, const char *about)
-{
-    return about[0] == '\0' || kind == FACT_NOT_SAVED || kind == FACT_HANDLER ? reporter : about;
-}
-
 static char *copy_of(struct hearsay_bytes text)
 {
     char *copy = must(calloc(text.size + 1, 1));

@@ -21,7 +21,7 @@ static const char *text_of(const json_t *value)
 
 static void read_sighting(struct evidence *e, uint32_t observer, const json_t *row, int64_t written_ms)
 {
-    struct fact fact = {.kind = evidence_kind(text_of(json_array_get(row, 0))),
+    struct fact fact = {.kind = symptom_of(text_of(json_array_get(row, 0)))->kind,
                         .observer = observer,
                         .first_ms = written_ms - number_of(json_array_get(row, 2), AGE_MAX_MS),
                         .last_ms = written_ms - number_of(json_array_get(row, 3), AGE_MAX_MS),
@@ -37,11 +37,12 @@ static void read_sighting(struct evidence *e, uint32_t observer, const json_t *r
 
 static void read_problem(struct evidence *e, uint32_t observer, const json_t *problem, int64_t their_ms, int64_t written_ms)
 {
-    enum fact_kind kind = evidence_kind(text_of(json_object_get(problem, "id")));
+    const struct symptom *symptom = symptom_of(text_of(json_object_get(problem, "id")));
     int64_t age_ms = their_ms - number_of(json_object_get(problem, "since_ms"), AGE_MAX_MS);
-    if (kind > FACT_ABSENCE && kind != FACT_OTHER) {
-        uint32_t subject = evidence_party(e, evidence_subject(kind, e->parties[observer].name, text_of(json_object_get(problem, "about"))));
-        evidence_add(e, (struct fact){kind, observer, subject, written_ms - (age_ms > 0 ? age_ms : 0), e->now_ms, 1, 1,
+    if (symptom->kind > FACT_ABSENCE && symptom->kind != FACT_OTHER) {
+        uint32_t subject =
+            evidence_party(e, symptom_subject(symptom, e->parties[observer].name, text_of(json_object_get(problem, "about"))));
+        evidence_add(e, (struct fact){symptom->kind, observer, subject, written_ms - (age_ms > 0 ? age_ms : 0), e->now_ms, 1, 1,
                                       .text = text_of(json_object_get(problem, "text"))});
     }
 }

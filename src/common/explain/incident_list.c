@@ -203,11 +203,12 @@ static int explain_all_failures(const struct incidents *all)
 int incidents_explain(const struct incidents *all, const char *id, const char *reporter, const char *about)
 {
     const struct evidence *e = all->evidence;
-    enum fact_kind kind = evidence_kind(id);
-    if (kind == FACT_ABSENCE && strcmp(about, "...") == 0) {
+    const struct symptom *symptom = symptom_of(id);
+    if (symptom->kind == FACT_ABSENCE && strcmp(about, "...") == 0) {
         return explain_all_failures(all);
     }
-    return index_of_explanation(all, kind, evidence_find(e, reporter), evidence_find(e, evidence_subject(kind, reporter, about)));
+    return index_of_explanation(all, symptom->kind, evidence_find(e, reporter),
+                                evidence_find(e, symptom_subject(symptom, reporter, about)));
 }
 
 void incidents_absorb(struct incidents *all, int index, enum weight weight)

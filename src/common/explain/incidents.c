@@ -155,7 +155,7 @@ static void rule_past(struct incidents *all, uint32_t p)
 }
 
 /* The member in focus comes last, so that nobody joins its own incidents. */
-static void apply(struct incidents *all, void (*rule)(struct incidents *all, uint32_t party))
+static void apply_to_members(struct incidents *all, void (*rule)(struct incidents *all, uint32_t party))
 {
     const struct evidence *e = all->evidence;
     for (uint32_t p = 0; p < e->party_count; p++) {
@@ -168,40 +168,58 @@ static void apply(struct incidents *all, void (*rule)(struct incidents *all, uin
     }
 }
 
+const struct incident_rule incident_rules[] = {
+    {"evicted", .of_member = rule_evicted},
+    {"name-conflict", .of_facts = find_reported, CAUSE_NAME_CONFLICT, FACTS(CONFLICT)},
+    {"no-route", .of_cluster = find_no_route},
+    {"shared-addresses", .of_cluster = find_shared_addresses},
+    {"refusals", .of_cluster = find_refusals},
+    {"restart-loop", .of_member = rule_restart_loop},
+    {"orderly-cycles", .of_member = rule_orderly_cycles},
+    {"left", .of_member = rule_left},
+    {"send-refused", .of_facts = find_reported, CAUSE_SEND_REFUSED, FACTS(SEND_REFUSED)},
+    {"process-gone", .of_member = rule_process_gone},
+    {"own-stalls", .of_member = rule_own_stalls},
+    {"slow-links", .of_cluster = find_slow_links},
+    {"packet-loss", .of_facts = find_bad_paths, CAUSE_PACKET_LOSS, FACTS(LOSS) | FACTS(PINGS)},
+    {"address", .of_member = rule_address},
+    {"seen-stalls", .of_member = rule_seen_stalls},
+    {"flapping", .of_member = rule_flapping},
+    {"address-in-use", .of_member = rule_address_in_use},
+    {"frozen", .of_member = rule_frozen},
+    {"silences", .of_cluster = find_silences},
+    {"missing", .of_cluster = find_missing},
+
+    {"udp-blocked", .of_facts = find_bad_paths, CAUSE_UDP_BLOCKED, FACTS(NO_UDP)},
+    {"descriptors", .of_member = rule_descriptors},
+    {"tcp-blocked", .of_facts = find_bad_paths, CAUSE_TCP_BLOCKED, FACTS(NO_TCP)},
+    {"large-packets-lost", .of_facts = find_bad_paths, CAUSE_LARGE_PACKETS_LOST, FACTS(NO_LARGE)},
+    {"no-direct-path", .of_facts = find_bad_paths, CAUSE_NO_DIRECT_PATH, FACTS(NO_PATH)},
+    {"disk-full", .of_facts = find_reported, CAUSE_DISK_FULL, FACTS(DISK_FULL)},
+    {"wrong-clocks", .of_cluster = find_wrong_clocks},
+    {"handler-failing", .of_facts = find_reported, CAUSE_HANDLER_FAILING, FACTS(HANDLER)},
+
+    {"past", .of_member = rule_past},
+    {"healed-cuts", .of_cluster = find_healed_cuts},
+    {"histories", .of_cluster = add_histories},
+    {.name = NULL},
+};
+
+void incidents_apply(struct incidents *all, const struct incident_rule *rule)
+{
+    if (rule->of_member != NULL) {
+        apply_to_members(all, rule->of_member);
+    } else if (rule->of_cluster != NULL) {
+        rule->of_cluster(all);
+    } else {
+        rule->of_facts(all, rule->cause, rule->kinds);
+    }
+}
+
 void incidents_find(const struct evidence *e, struct incidents *out)
 {
     *out = (struct incidents){.evidence = e};
-    apply(out, rule_evicted);
-    find_reported(out, CAUSE_NAME_CONFLICT, FACTS(CONFLICT));
-    find_no_route(out);
-    find_shared_addresses(out);
-    find_refusals(out);
-    apply(out, rule_restart_loop);
-    apply(out, rule_orderly_cycles);
-    apply(out, rule_left);
-    find_reported(out, CAUSE_SEND_REFUSED, FACTS(SEND_REFUSED));
-    apply(out, rule_process_gone);
-    apply(out, rule_own_stalls);
-    find_slow_links(out);
-    find_bad_paths(out, CAUSE_PACKET_LOSS, FACTS(LOSS) | FACTS(PINGS));
-    apply(out, rule_address);
-    apply(out, rule_seen_stalls);
-    apply(out, rule_flapping);
-    apply(out, rule_address_in_use);
-    apply(out, rule_frozen);
-    find_silences(out);
-    find_missing(out);
-
-    find_bad_paths(out, CAUSE_UDP_BLOCKED, FACTS(NO_UDP));
-    apply(out, rule_descriptors);
-    find_bad_paths(out, CAUSE_TCP_BLOCKED, FACTS(NO_TCP));
-    find_bad_paths(out, CAUSE_LARGE_PACKETS_LOST, FACTS(NO_LARGE));
-    find_bad_paths(out, CAUSE_NO_DIRECT_PATH, FACTS(NO_PATH));
-    find_reported(out, CAUSE_DISK_FULL, FACTS(DISK_FULL));
-    find_wrong_clocks(out);
-    find_reported(out, CAUSE_HANDLER_FAILING, FACTS(HANDLER));
-
-    apply(out, rule_past);
-    find_healed_cuts(out);
-    add_histories(out);
+    for (const struct incident_rule *rule = incident_rules; rule->name != NULL; rule++) {
+        incidents_apply(out, rule);
+    }
 }

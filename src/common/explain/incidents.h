@@ -7,7 +7,7 @@
 #ifndef HEARSAY_EXPLAIN_INCIDENTS_H
 #define HEARSAY_EXPLAIN_INCIDENTS_H
 
-#include "common/explain/evidence.h"
+#include "common/explain/symptoms.h"
 
 #define INCIDENTS_MAX 64 /* the symptoms of further ones stay */
 
@@ -86,7 +86,21 @@ struct incidents {
     size_t count;
 };
 
+/* Has one of the three functions. */
+struct incident_rule {
+    const char *name;
+    void (*of_member)(struct incidents *all, uint32_t party);
+    void (*of_cluster)(struct incidents *all);
+    void (*of_facts)(struct incidents *all, enum cause cause, uint64_t kinds);
+    enum cause cause; /* the arguments for of_facts */
+    uint64_t kinds;
+};
+/* In their order, up to a row without a name. */
+extern const struct incident_rule incident_rules[];
+
+/* Applies all rules. */
 void incidents_find(const struct evidence *e, struct incidents *out);
+void incidents_apply(struct incidents *all, const struct incident_rule *rule);
 void incidents_deinit(struct incidents *all);
 /* The index of the incident that explains this problem or finding, or -1. */
 int incidents_explain(const struct incidents *all, const char *id, const char *reporter, const char *about);

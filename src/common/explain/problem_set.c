@@ -119,13 +119,13 @@ void problem_set_symptoms(const struct problem_set *set, const struct incidents 
 {
     for (size_t i = 0; i < set->count; i++) {
         const struct shared_problem *p = &set->at[i];
-        enum fact_kind kind = evidence_kind(p->id);
-        bool is_of_reporter = kind == FACT_OTHER && evidence_find(incidents->evidence, p->about) == NOBODY; /* a file, a setting */
-        if (kind == FACT_ABSENCE || strcmp(p->id, "service-down") == 0) {
+        const struct symptom *symptom = symptom_of(p->id);
+        bool is_of_reporter = symptom->kind == FACT_OTHER && evidence_find(incidents->evidence, p->about) == NOBODY; /* a file, a setting */
+        if (symptom->kind == FACT_ABSENCE || symptom->is_about_service) {
             continue;
         }
         for (size_t n = 0; n < PROBLEM_SET_NAMES && p->nodes[n] != NULL; n++) {
-            const char *subject = is_of_reporter ? p->nodes[n] : evidence_subject(kind, p->nodes[n], p->about);
+            const char *subject = is_of_reporter ? p->nodes[n] : symptom_subject(symptom, p->nodes[n], p->about);
             if (strcmp(subject, member) == 0 && incidents_explain(incidents, p->id, p->nodes[n], p->about) < 0) {
                 conclusion_add(lines, "%s reports %s: %s", p->nodes[n], p->id, p->text);
                 break;

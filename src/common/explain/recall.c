@@ -4,6 +4,7 @@
  */
 #include "common/explain/recall.h"
 
+#include "common/explain/symptoms.h"
 #include "core/wire/msgpack.h"
 
 #include <stdio.h>
@@ -149,7 +150,7 @@ static void add_record(struct evidence *e, const struct recall_record *one)
         }
     }
     if (strcmp(r->event, "problem") == 0 || strcmp(r->stream, "refused") == 0) {
-        fact.kind = r->stream[0] == '\0' ? evidence_kind(r->reason) : FACT_REFUSED;
+        fact.kind = r->stream[0] == '\0' ? symptom_of(r->reason)->kind : FACT_REFUSED;
         evidence_add(e, fact);
     }
 }
