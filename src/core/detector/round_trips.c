@@ -27,7 +27,7 @@ static uint32_t longest_us(const struct path_delay *delay)
     return delay->outlier_us > delay->usual_us ? delay->outlier_us : delay->usual_us;
 }
 
-uint64_t round_trips_far_us(const struct detector *d, const struct turn *turn, uint32_t slot)
+static uint64_t measured_far_us(const struct detector *d, const struct turn *turn, uint32_t slot)
 {
     const struct path *path = paths_find(&d->paths, slot);
     uint32_t us = d->round_trips.horizon_us;
@@ -36,6 +36,12 @@ uint64_t round_trips_far_us(const struct detector *d, const struct turn *turn, u
     }
 
     return is_far(turn, us) ? with_margin(us) : 0;
+}
+
+/* A member behind a hub gets the time to change its hub. Otherwise a silent hub would make suspects of all its members at once. */
+uint64_t round_trips_far_us(const struct detector *d, const struct turn *turn, uint32_t slot)
+{
+    return measured_far_us(d, turn, slot) + (d->hub_failover_us == NULL ? 0 : d->hub_failover_us(d->context, slot));
 }
 
 uint64_t round_trips_timeout_us(const struct detector *d, const struct turn *turn, uint32_t slot)
@@ -138,10 +144,10 @@ void round_trips_on_round(struct detector *d, struct turn *turn)
             farthest = path->slot;
         }
     }
-    turn->far_us = round_trips_far_us(d, turn, MEMBERS_NONE);
+    turn->far_us = measured_far_us(d, turn, MEMBERS_NONE);
 
     /* If the farthest member has come near, we measure the next at once, because a slow link of our own makes all members seem far. */
-    bool has_come_near = r->remeasured != 0 && round_trips_far_us(d, turn, r->remeasured - 1) == 0;
+    bool has_come_near = r->remeasured != 0 && measured_far_us(d, turn, r->remeasured - 1) == 0;
     r->remeasured = 0;
     if ((++r->rounds % HORIZON_ROUNDS == 0 || has_come_near) && farthest != MEMBERS_NONE) {
         r->remeasured = farthest + 1;

@@ -43,6 +43,9 @@ hearsay_err hearsay_copy_members(struct hearsay_node *node, uint64_t now, const 
     if (have_stores) {
         assume_stores(node, turn, first);
     }
+    for (uint32_t slot = first; slot < m->used && node->envelope.key_count > 0; slot++) {
+        hubs_on_member(&node->hubs, turn, slot);
+    }
 
     watch_on_change(&node->detector.watch, turn, m->used - 1, MEMBERS_JOINED, &(struct hearsay_cause){0});
     user_state_restore(&node->serf, (int64_t)turn->host_now); /* as after a join, the node takes all events from now on */
