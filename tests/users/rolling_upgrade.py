@@ -1,15 +1,23 @@
 # SPDX-License-Identifier: MIT
 """A cluster under load goes from the last release to this build and back, host by host.
 
-A client writes, deletes and sends events all the time, at any host that runs. While a host is down, a file and a service change too.
+A client writes, deletes and sends events all the time, at any host that runs. Some of its keys expire. Each host stops while a handler
+runs. While it is down, a file and a large value change, and a key that it holds expires. An empty host of the other version joins last.
 """
 import random
 import threading
 from pathlib import Path
 
-from scene import BUILD, LAST_RELEASE, cluster, expect, lines_of, need, play, soon, timed, with_data
+from scene import BUILD, LAST_RELEASE, Agent, cluster, exit_code, expect, lines_of, need, play, soon, timed, with_data
 
-HOSTS = 4
+LARGE_SIZES = {"n1": 15_000, "n2": 70_000, "n3": 300_000, "n4": 1 << 20}
+HOSTS = len(LARGE_SIZES)
+OUTLIVED = "n2"  # its handler ends only under the next agent, which makes the stop slow
+
+
+def flags(name):
+    job = f"read -r job; echo begins $job >>{name}.jobs; until [ -e {name}.$job ]; do sleep 0.2; done; echo ends $job >>{name}.jobs"
+    return (*with_data(name), "--event-handler", f"user:job-{name}={job}", "--set", "tombstone_grace_ms=1000")
 
 
 class Load:
@@ -25,8 +33,11 @@ class Load:
         if number % 5 == 0:
             agent.run("kv", "delete", key)
             self.values.pop(key, None)
+        elif number % 7 == 0:
+            agent.run("kv", "put", "--ttl", "1s", key, "soon gone")
+            self.values.pop(key, None)
         else:
-            value = f"{number}." * chance.choice([1, 1, 1, 1000])
+            value = f"{number}." * chance.choice([1, 1, 1000, 5000])
             agent.run("kv", "put", key, value)
             self.values[key] = value
 
@@ -48,16 +59,51 @@ class Load:
         return {sender: [event for event in handled if event.startswith(f"{sender}-")] for sender in self.events}
 
 
-def replace(agent, build, load, service):
+def stop_amid_job(agent, job):
+    agent.run("event", "--coalesce=false", f"job-{agent.name}", job)
+    need("the handler runs", lambda: f"begins {job}" in lines_of(f"{agent.name}.jobs"))
+
+    agent.process.terminate()
+    if agent.name != OUTLIVED:
+        Path(f"{agent.name}.{job}").touch()
+    return exit_code(agent.process)
+
+
+def change_without(absent, writer, step):
+    Path(f"{absent}.large").write_bytes(random.randbytes(LARGE_SIZES[absent]))
+    writer.run("kv", "put", "--file", f"{absent}.large", f"large/{absent}")
+    writer.run("kv", "put", "--ttl", "1s", f"lease/{absent}", "ends")
+
+    Path("app.conf").write_text(f"{step} {absent}\n" + "#\n" * 200_000)
+    writer.run("send", "--ignore-failed", "app.conf")
+
+
+def has_large_values(agent):
+    return all(agent.get(f"/v1/kv/large/{host}") == (200, Path(f"{host}.large").read_bytes()) for host in LARGE_SIZES)
+
+
+def has_no_lease(agent):
+    return all(agent.get(f"/v1/kv/lease/{host}")[0] == 404 for host in LARGE_SIZES)
+
+
+def admit_newcomer(seed, build, load, step):
+    newcomer = Agent(HOSTS + 1, "--store", "--join", seed.ip).start(build)
+    expect(f"a new host of the other version gets all values after the {step}",
+           soon(lambda: newcomer.is_ready() and newcomer.values() == load.values and has_large_values(newcomer) and has_no_lease(newcomer)))
+    newcomer.run("leave")
+
+
+def replace(agent, build, load, step):
     with load.turn:
         load.running.remove(agent)
-    agent.run("service", "register", service, "--port", "80")
-    code = agent.stop()
+    agent.run("service", "register", step, "--port", "80")
+    agent.run("kv", "put", f"lease/{agent.name}", "lasts")
 
-    Path("app.conf").write_text(f"{service} {agent.name}\n" + "#\n" * 200_000)
-    load.running[0].run("send", "--ignore-failed", "app.conf")
-
+    code = stop_amid_job(agent, step)
+    change_without(agent.name, load.running[0], step)
     agent.start(build)
+    Path(f"{agent.name}.{step}").touch()
+
     need(f"{agent.name} is back", lambda: agent.is_ready() and all(len(other.alive()) == HOSTS for other in (agent, *load.running)))
     with load.turn:
         load.running.append(agent)
@@ -66,6 +112,7 @@ def replace(agent, build, load, service):
 
 def roll(agents, build, load, services):
     name, hosts = services[-1], [agent.name for agent in agents]
+    jobs, former_build = [f"{edge} {step}" for step in services for edge in ("begins", "ends")], agents[0].build
     with timed(f"the {name}"):
         expect(f"exit codes in the {name}", [replace(agent, build, load, name) for agent in agents], [0] * HOSTS)
 
@@ -75,15 +122,19 @@ def roll(agents, build, load, services):
             expect(f"hosts that after the {name} lack {what}", [agent.name for agent in agents if not is_so(agent)], [])
 
         expect_of_all("the last values", lambda agent: agent.values() == load.values)
+        expect_of_all("the large values", has_large_values)
+        expect_of_all("the end of the leases", has_no_lease)
+        expect_of_all("one whole run of each job", lambda agent: lines_of(f"{agent.name}.jobs") == jobs)
         expect_of_all("each event once and in order", lambda agent: load.events_at(agent) == load.events)
         expect_of_all("all services", lambda agent: all(agent.providers(service) == hosts for service in services))
         expect_of_all("the last file", lambda agent: lines_of(f"{agent.name}.item") == lines_of("app.conf"))
         expect(f"failed commands in the {name}", load.failures[:3], [])
         load.failures.clear()
+        admit_newcomer(agents[0], former_build, load, name)
 
 
 def user():
-    agents = cluster(HOSTS, with_data, LAST_RELEASE)
+    agents = cluster(HOSTS, flags, LAST_RELEASE)
     load = Load(agents)
     need("the load has begun", lambda: len(load.values) >= 20)
 

@@ -137,8 +137,17 @@ class Agent:
         return {row[0]: row[1].rpartition(":")[0] for row in rows}
 
     def values(self):
-        status, body = self.get("/v1/kv/app/?prefix")
-        return {e["key"]: base64.b64decode(e["value"]).decode() for e in json.loads(body)["entries"]} if status == 200 else None
+        values, after = {}, ""
+        while True:
+            status, body = self.get(f"/v1/kv/app/?prefix{after}")
+            if status != 200:
+                return None
+
+            page = json.loads(body)
+            values |= {entry["key"]: base64.b64decode(entry["value"]).decode() for entry in page["entries"]}
+            if not page["more"]:
+                return values
+            after = f"&after={base64.b64decode(page['next']).decode()}"
 
     def providers(self, service):
         """The nodes that have a healthy instance."""
