@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Serves the handlers that watch a service or a prefix of the store (handlers/watcher.h). It notices changes by their numbers, waits until
- * a burst is over and the agent's knowledge is complete, and then reads the state in slices. Changes of other services and keys cost one
+ * a burst is over and the agent knows enough, and then reads the state in slices. Changes of other services and keys cost one
  * lookup.
  */
 #ifndef HEARSAY_AGENT_DELIVERY_WATCHERS_H

@@ -5,6 +5,7 @@
 #include "agent/dns/dns.h"
 
 #include "agent/log/log.h"
+#include "agent/ops/ops.h"
 #include "common/address.h"
 
 #include <errno.h>
@@ -30,19 +31,11 @@ static void on_member(void *part, const struct hearsay_event *event)
     }
 }
 
-static bool has_unknown_nodes(struct hearsay_services *catalog)
-{
-    struct hearsay_services_stats stats;
-    (void)hearsay_services_update(catalog);
-    hearsay_services_get_stats(catalog, &stats);
-    return hearsay_services_count(catalog, bytes_of(NULL, 0)).instances < stats.instances;
-}
-
 static void hold(struct dns *dns)
 {
     dns->is_held = true;
     uv_update_time(dns->idle.loop); /* loading the store took time */
-    uv_timer_start(&dns->idle, on_released, has_unknown_nodes(dns->agent->catalog) ? DNS_REJOIN_MS : 0, 0);
+    uv_timer_start(&dns->idle, on_released, ops_has_unknown_nodes(dns->agent) ? DNS_REJOIN_MS : 0, 0);
 }
 
 /* ---- life ---- */

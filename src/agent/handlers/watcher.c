@@ -4,6 +4,7 @@
  */
 #include "agent/handlers/watcher.h"
 
+#include "agent/log/log.h"
 #include "common/rpc/json.h"
 
 #include <hearsay/services.h>
@@ -11,6 +12,7 @@
 
 #define SERVICE_SELECTOR "service:"
 #define KV_SELECTOR "kv:"
+#define FAILURES_LISTED 8
 
 /* ---- life ---- */
 
@@ -60,6 +62,69 @@ void watcher_destroy_all(struct watcher *w)
 bool watcher_is_running(const struct handler *r, const struct watcher *w)
 {
     return w->errand != NULL && r->errand == w->errand;
+}
+
+static const char *typo_in(const char *prefix)
+{
+    size_t size = strlen(prefix);
+    if (prefix[0] == '/') {
+        return "it matches only keys that begin with a slash; remove the slash unless yours do";
+    }
+    if (strchr(prefix, '*') != NULL) {
+        return "'*' is not a wildcard, and a prefix already matches all keys that begin with it; end the prefix before the '*'";
+    }
+    if (size > 0 && (strchr(" \"'", prefix[0]) != NULL || prefix[size - 1] == ' ')) {
+        return "spaces and quotes are part of the prefix; remove them unless your keys have them";
+    }
+    return NULL;
+}
+
+void watcher_warn_of_typo(const struct watcher *w)
+{
+    const char *typo = typo_in(w->subject);
+    if (typo != NULL) {
+        log_put(LOG_WARN, "agent: the handler selector '%s' looks mistyped: %s", w->selector, typo);
+    }
+}
+
+/* ---- failures: a state may never run again, so one failure can leave a stale file for ever ---- */
+
+void watcher_note_result(struct handler *r, const struct errand *e, const char *failure)
+{
+    struct watcher *w = r->watchers;
+    while (w != NULL && w->errand != e) {
+        w = w->next;
+    }
+
+    if (w != NULL && failure == NULL) {
+        w->failed_at = 0;
+    } else if (w != NULL) {
+        w->failed_at = w->failed_at != 0 ? w->failed_at : uv_now(r->h->loop);
+        snprintf(w->failure, sizeof w->failure, "%.*s", (int)strcspn(failure, ":"), failure); /* the output may contain secrets */
+    }
+}
+
+static void put_failure(const struct handlers *h, const struct watcher *w, struct text *items)
+{
+    char *text = text_format("The last run for %.100s has failed: %s.", w->selector, w->failure);
+    json_item(items, FIELDS(field_str("text", text), field_uint("age_ms", uv_now(h->loop) - w->failed_at)));
+    free(text);
+}
+
+uint64_t watcher_list_failures(const struct handlers *h, struct text *items)
+{
+    uint64_t digest = 0;
+    unsigned count = 0;
+    for (const struct handler *r = h == NULL ? NULL : h->first; r != NULL; r = r->next) {
+        bool is_problem = r->failing[0] != '\0'; /* that says it already */
+        for (const struct watcher *w = r->watchers; w != NULL && !is_problem; w = w->next) {
+            digest += w->failed_at;
+            if (w->failed_at != 0 && items != NULL && count++ < FAILURES_LISTED) {
+                put_failure(h, w, items);
+            }
+        }
+    }
+    return digest;
 }
 
 /* ---- drafts ---- */

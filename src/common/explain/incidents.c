@@ -26,6 +26,24 @@ static void find_reported(struct incidents *all, enum cause cause, uint64_t kind
     }
 }
 
+/* The proof names each failed watch of the first member. */
+static void rule_failed_watch(struct incidents *all, uint32_t p)
+{
+    const struct evidence *e = all->evidence;
+    struct tally failures = tally_of(e, p, FACTS(WATCH_FAILED), ANY_TIME);
+    struct incident *incident = failures.facts == 0 ? NULL : incidents_blame(all, CAUSE_WATCH_FAILED, p, failures.first_ms);
+    if (incident == NULL) {
+        return;
+    }
+
+    incident->weight = WEIGHT_NOTE;
+    EACH_FACT (f, e, p) {
+        if (f->kind == FACT_WATCH_FAILED) {
+            incident_quote(e, incident, f);
+        }
+    }
+}
+
 /* Of two clocks, neither is the measure of the other. */
 static void find_wrong_clocks(struct incidents *all)
 {
@@ -198,6 +216,7 @@ const struct incident_rule incident_rules[] = {
     {"disk-full", .of_facts = find_reported, CAUSE_DISK_FULL, FACTS(DISK_FULL)},
     {"wrong-clocks", .of_cluster = find_wrong_clocks},
     {"handler-failing", .of_facts = find_reported, CAUSE_HANDLER_FAILING, FACTS(HANDLER)},
+    {"failed-watch", .of_member = rule_failed_watch},
 
     {"past", .of_member = rule_past},
     {"healed-cuts", .of_cluster = find_healed_cuts},

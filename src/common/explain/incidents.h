@@ -47,6 +47,7 @@ enum cause {
     CAUSE_CLOCK_WRONG,
     CAUSE_EITHER_CLOCK,
     CAUSE_HANDLER_FAILING,
+    CAUSE_WATCH_FAILED,
     /* These are over. */
     CAUSE_MOVED,
     CAUSE_RESTARTED,

@@ -1,12 +1,13 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# The canary and the standby of doc/services.md, as curl, HAProxy, Traefik and the consul command see them. Each test counts the requests
+# Weights, standbys, watches and tokens, as glibc, curl, HAProxy, Traefik and the consul command see them. The tests count the requests
 # that reach the backends. The tests have a network and a resolver of their own, since glibc sorts only addresses of a real subnet.
 import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import threading
@@ -15,7 +16,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 sys.path.insert(1, f"{sys.path[0]}/..")
-from stage import Agent, Stage, play, within
+from stage import NET, Agent, Stage, play, within
 
 ROOT = Path(__file__).resolve().parents[3]
 PEERS = Path(subprocess.check_output(["sh", ROOT / "packaging/peers.sh", "where"], text=True).strip())
@@ -50,7 +51,7 @@ def register_as_in_the_manual(agent: Agent, *flags: str) -> None:
 def spawn(stage: Stage, *words: object) -> None:
     with (stage.work / "client.log").open("ab") as log:
         process = stage.enter_context(subprocess.Popen(words, stdout=log, stderr=log, cwd=stage.work))
-    stage.callback(process.kill)
+    stage.callback(process.terminate if "-W" in words else process.kill)  # a master of HAProxy must end its workers
 
 
 def spawn_traefik(stage: Stage, *flags: str) -> None:
@@ -163,6 +164,82 @@ def the_advice_for_an_export_of_consul_works(stage: Stage) -> None:
     assert refused.returncode == 1 and "flags must be 0" in refused.stderr and "shop/lock" not in a.run("kv list"), refused
 
 
+def balancer(stage: Stage, *flags: str) -> Agent:
+    """Its handler also notes how many servers each list had."""
+    script = f"cd {stage.work}; {ROOT}/examples/haproxy/write-upstreams upstreams.cfg haproxy.pid; grep -c 'server ' upstreams.cfg >>counts; :"
+    (stage.work / "counts").touch()
+    return Agent(stage, "a", 1, "--coalesce-quiet", "50ms", "--event-handler", f"service:web={script}", *flags)
+
+
+def counts(stage: Stage) -> list[str]:
+    return (stage.work / "counts").read_text().split()
+
+
+def serve_behind(stage: Stage, seed: Agent) -> list[Agent]:
+    servers = []
+    for number, name in enumerate(("old", "canary"), 2):
+        flags = ["--bind", BACKENDS[name], "--retry-join", CLIENT] if CLIENT in seed.flags else ["--retry-join", seed.ip]
+        servers.append(Agent(stage, name, number, *flags, "--retry-interval", "10s", "--set", "healing_interval_ms=100").start())
+        servers[-1].register({"name": "web", "address": BACKENDS[name], "port": 80})
+    within("both are listed", lambda: counts(stage)[-1:] == ["2"])
+
+    spawn(stage, "haproxy", "-W", "-db", "-p", "haproxy.pid", "-f", ROOT / "examples/haproxy/frontend.cfg", "-f", "upstreams.cfg")
+    within("both get requests", lambda: requests(PROXY, 4) == {"old": 2, "canary": 2})
+    return servers
+
+
+def a_handler_drops_a_dead_server_although_the_disk_is_full(stage: Stage) -> None:
+    data = stage.work / "data"
+    data.mkdir()
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=4m", "none", data], check=True)
+    stage.callback(subprocess.run, ["umount", "-l", data])
+    a = balancer(stage, "--data-dir", str(data), "--set", "min_members=2").start()
+    old, canary = serve_behind(stage, a)
+
+    subprocess.run(["cp", "/dev/zero", data / "filler"], capture_output=True)
+    old.run("kv put", "unrelated", "x" * 20000)
+    within("the store lacks a key", lambda: a.get("/v1/kv/?keys&partial").get("complete") is False)
+    canary.stop(signal.SIGKILL)
+    within("the dead server gets nothing", lambda: requests(PROXY, 4) == {"old": 4})
+
+    old.stop(signal.SIGKILL)
+    within("the agent has lost both", lambda: not any(one["offered"] for one in a.get("/v1/services/web")["services"]))
+    a.stop()  # this would deliver a state that is due
+    assert counts(stage)[-1] == "1", "below min_members, the list stays"
+
+
+def restart_seed(stage: Stage, seed: Agent, *signals: int) -> list[Agent]:
+    servers = serve_behind(stage, seed.start())
+    for how in signals:
+        seed.stop(how)
+        if how != signal.SIGTERM:  # that restart is too quick for them to notice
+            within("the others miss it", lambda: all(len(one.run("members", "--status", "alive").splitlines()) == 2 for one in servers))
+        (stage.work / "counts").write_text("")
+        seed.start()
+        within("the handler runs", lambda: counts(stage))
+        assert set(counts(stage)) == {"2"} and requests(PROXY, 4) == {"old": 2, "canary": 2}, (how, counts(stage))
+    return servers
+
+
+def a_seed_that_has_left_waits_for_its_servers_but_not_for_ever(stage: Stage) -> None:
+    seed = balancer(stage, "--data-dir", str(stage.work / "data"))
+    servers = restart_seed(stage, seed, signal.SIGINT)
+
+    for agent in seed, *servers:
+        agent.stop(signal.SIGINT)
+    seed.flags += ["--retry-interval", "1s"]
+    seed.start()
+    within("the handler gets the empty list", lambda: counts(stage)[-1] == "0")
+
+
+def a_seed_without_a_data_directory_waits_for_its_servers(stage: Stage) -> None:
+    restart_seed(stage, balancer(stage, "--bind", CLIENT), signal.SIGKILL, signal.SIGTERM)
+
+
+def a_seed_that_joins_itself_waits_for_its_servers(stage: Stage) -> None:
+    restart_seed(stage, balancer(stage, "--join", f"{NET}.1"), signal.SIGKILL)
+
+
 if not (PEERS / "clients/bin/traefik").exists() or not all(map(shutil.which, ("curl", "haproxy", "jq"))):
     print("skipped: it needs curl, jq, HAProxy, Consul and Traefik (./dev setup, with micromamba)")
     sys.exit(77)
@@ -176,4 +253,6 @@ if "HEARSAY_OWN_NET" not in os.environ:
 build_network()
 play([a_canary_gets_little_although_getaddrinfo_prefers_it, haproxy_gives_the_canary_one_percent,
       a_client_of_passing_instances_gets_the_standby_after_warnings, traefik_ignores_weights_and_standbys_as_the_manual_says,
-      traefik_follows_its_keys_with_a_token_for_their_directory, the_advice_for_an_export_of_consul_works])
+      traefik_follows_its_keys_with_a_token_for_their_directory, the_advice_for_an_export_of_consul_works,
+      a_handler_drops_a_dead_server_although_the_disk_is_full, a_seed_that_has_left_waits_for_its_servers_but_not_for_ever,
+      a_seed_without_a_data_directory_waits_for_its_servers, a_seed_that_joins_itself_waits_for_its_servers])
