@@ -300,6 +300,7 @@ int main(int argc, char **argv)
     seed_choices("members");
     seed_choices("direct");
     seed_choices("history");
+    seed_choices("local_state");
     seed_choices("event_ledger");
     seeds_own();
     seeds_dns();
