@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Messages to one member. doc/library.md has the guarantees and limits."""
+"""Messages to one member. doc/reference/library.md has the guarantees and limits."""
 
 from __future__ import annotations
 
