@@ -55,7 +55,8 @@ grep -q '"acknowledged":[1-9]' "$work/store" || fail 'nothing was ever acknowled
 # Every promise is checked, and the exemptions are counted.
 "$program" sim search --store --seeds 1..16 --nodes 3..5 --duration 120 --verbose >"$work/tally" || fail "$(grep -A 18 FAILS "$work/tally")"
 "$program" sim search --operators --seeds 1..30 --duration 240 --verbose >>"$work/tally" || fail "$(grep -A 18 FAILS "$work/tally")"
-! grep '^ *0 checked' "$work/tally" | sort | uniq -d | grep . || fail 'these promises were never checked'
+"$program" sim search --seeds 1..12 --nodes 3..5 --duration 120 --verbose >>"$work/tally" || fail "$(grep -A 18 FAILS "$work/tally")"
+! grep '^ *0 checked' "$work/tally" | sort | uniq -c | grep '^ *3 ' || fail 'these promises were never checked'
 grep -q '[1-9][0-9]* exempted  *out-of-reach: ' "$work/tally" || fail 'exemptions are not counted'
 
 "$program" sim search --seed 1 --nodes 4..10 --duration 240 --trace >/dev/null 2>"$work/trace"

@@ -17,8 +17,8 @@ void search_result_take(struct search_result *result, const struct cluster *clus
             result->bytes_peak = cluster->seats[i]->bytes_peak;
         }
     }
-    result->tally = *checkers_tally(checkers);
-    result->digest = world_digest(cluster->world);
-    result->inputs = cluster->world->inputs;
-    result->failed_allocations = cluster->failed_allocations;
+    tally_add(&result->tally, checkers_tally(checkers));
+    result->digest ^= world_digest(cluster->world);
+    result->inputs += cluster->world->inputs;
+    result->failed_allocations += cluster->failed_allocations;
 }

@@ -17,6 +17,11 @@
 #define WRITE_BYTES 640U        /* an entry with its indexes, in the queues of the disk and of gossip, and in the frames of three feeds */
 #define FEED_BYTES (256U << 10) /* the frames that a node fills and reads */
 #define HOT_WRITE_BYTES 1024U   /* of a write a second, for as long as it is hot or wanted */
+#define EXPIRING_TTL_MS 5000U
+#define EXPIRING_AT_ONCE 100U
+#define EXPIRING_STEP_US 100000U
+#define EXPIRED_BYTES 256U      /* a marker, and the room that its key has left in the indexes */
+#define PURGE_WAIT_US 90000000U /* beyond three grace times; the purge line stands only at whole minutes */
 
 void store_bursts_init(struct store_bursts *b, uint64_t seed)
 {
@@ -101,4 +106,23 @@ void store_bursts_stop(struct store_bursts *b)
 {
     end_burst(b);
     b->bursts_left = 0;
+}
+
+void store_bursts_expire(struct cluster *cluster, struct checkers *checkers, uint32_t count)
+{
+    struct world *world = cluster->world;
+    checkers_allow_memory(checkers, (size_t)EXPIRED_BYTES * count);
+
+    for (uint32_t i = 0; i < count; i++) {
+        char key[16];
+        struct host *host = cluster->seats[i / EXPIRING_AT_ONCE % cluster->count]->host;
+        (void)snprintf(key, sizeof key, "%c-%06u", STORE_BURSTS_LETTER, i);
+        (void)!hearsay_put(host->node, host_now(host), bytes_of_string(key), bytes_of_string(""), EXPIRING_TTL_MS, 1, NULL);
+        host_drain(host);
+        if ((i + 1) % EXPIRING_AT_ONCE == 0) {
+            world_run(world, world->now + EXPIRING_STEP_US);
+        }
+    }
+
+    world_run(world, world->now + PURGE_WAIT_US + UINT64_C(3000) * cluster->options.node.tombstone_grace_ms);
 }

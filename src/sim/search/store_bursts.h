@@ -24,4 +24,7 @@ void store_bursts_init(struct store_bursts *b, uint64_t seed);
 void store_bursts_begin(struct store_bursts *b, struct cluster *cluster, struct checkers *checkers, uint32_t per_second);
 void store_bursts_stop(struct store_bursts *b);
 
+/* Writes so many keys with a short TTL, and lets time pass until only their deletion markers are left. */
+void store_bursts_expire(struct cluster *cluster, struct checkers *checkers, uint32_t count);
+
 #endif
