@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Prints the most heap that one of ten members uses, and the deepest stack. They join, run for two minutes, and one of them fails.
- * processors_test.sh compares the figures with doc/library.md.
+ * processors_test.sh compares the figures with doc/reference/library.md.
  */
 #include <hearsay/hearsay.h>
 
