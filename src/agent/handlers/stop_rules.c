@@ -36,7 +36,7 @@ enum fate stop_rules_fate_if_killed(enum run_role role, bool is_repeat)
 
 bool stop_rules_was_killed(int signal, int exit_code)
 {
-    return signal != 0 || exit_code > 128;
+    return signal != 0 || exit_code == EXIT_KILLED || exit_code == EXIT_TERMINATED;
 }
 
 enum stop_step stop_rules_next_step(const struct stop_facts *facts)
