@@ -300,6 +300,8 @@ void seeds_own(void)
     texts("snapshot", 0, snapshots);
     texts("snapshot", 1, snapshots);
     texts("names", -1, snapshots);
+    static const char *const notes[] = {"stopped\na b 1 killed\na b 1 was c\ndone c b 1\n", "a b 1 missed\na b 1 was ", NULL};
+    texts("notes", -1, notes);
     texts("keyring", -1, keyrings);
     texts("config", -1, configurations);
     texts("document", -1, configurations);

@@ -124,11 +124,12 @@ static void take_over(struct handler **old, struct handler **fresh)
     *fresh = kept;
     if (kept->reader != r->reader) {
         event_journal_rename(r->h->journal, kept->reader, r->reader);
-        survivors_drop_claim(kept);
+        kept->reader = r->reader;
+        survivors_rename(kept);
         kept->watchers = r->watchers; /* another script must get the state anew */
         r->watchers = before.watchers;
     }
-    kept->next = r->next, kept->line = r->line, kept->script = r->script, kept->filter = r->filter, kept->reader = r->reader;
+    kept->next = r->next, kept->line = r->line, kept->script = r->script, kept->filter = r->filter;
     r->line = before.line, r->filter = before.filter;
     kept->is_taken = true;
     handler_free(r);

@@ -6,6 +6,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static struct note format(const char *before, struct note_key key, const char *after)
@@ -19,6 +20,20 @@ struct note notes_line(struct note_key key, enum fate fate)
 {
     static const char *const words[FATES] = {[FATE_OPEN] = " open", [FATE_KILLED] = " killed", [FATE_MISSED] = " missed"};
     return fate == FATE_DONE ? format("done ", key, "") : format("", key, words[fate]);
+}
+
+struct note notes_alias(struct note_key key, uint64_t writer)
+{
+    char rest[32];
+    (void)snprintf(rest, sizeof rest, " was %" PRIx64, writer);
+    return format("", key, rest);
+}
+
+uint64_t notes_writer(const char *notes, struct note_key key)
+{
+    struct note start = format("", key, " was ");
+    const char *line = strstr(notes, start.text);
+    return line == NULL ? key.reader : strtoull(line + strlen(start.text), NULL, 16);
 }
 
 static bool has_line(const char *notes, struct note note)

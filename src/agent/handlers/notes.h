@@ -22,6 +22,10 @@ struct note {
 };
 
 struct note notes_line(struct note_key key, enum fate fate);
+/* A reload has changed the handler's line. Its running script still writes under the former reader, `writer`. */
+struct note notes_alias(struct note_key key, uint64_t writer);
+/* The reader under which the event's script writes. */
+uint64_t notes_writer(const char *notes, struct note_key key);
 enum fate notes_fate(const char *notes, struct note_key key);
 
 #endif

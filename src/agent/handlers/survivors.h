@@ -42,6 +42,8 @@ struct survivors {
 struct survivor_claim {
     int fd;           /* 0 = it has none */
     bool was_taken;   /* by a survivor */
+    enum fate fate;   /* of the event that waits for the lock; kept here, since other scripts may empty the notes */
+    uint64_t writer;  /* see notes_writer; 0 = no event waits */
     bool is_released; /* it no longer waits for the lock of events */
 };
 
@@ -64,7 +66,9 @@ void survivors_wrap(struct handler *r, const struct errand *e, struct text *comm
 void survivors_forget_install(const struct handler *r, const struct errand *e);
 /* Tells the next agent the fate of e, unless its script still reaches its end. Returns that fate, or FATE_OPEN if e has no notes. */
 enum fate survivors_note(const struct handler *r, const struct errand *e);
-/* The agent ends, and the handler's running script becomes a survivor. */
+/* A reload has changed the handler's line. */
+void survivors_rename(struct handler *r);
+/* The agent ends. If the handler's script runs, it becomes a survivor. */
 void survivors_leave_behind(struct handler *r);
 
 #endif

@@ -34,4 +34,27 @@ def exit_code_255_of_an_orphan_is_an_end(stage):
     expect("slow", "end", "next")
 
 
+def finish_after_a_reload(stage, stop) -> None:
+    a = Host(stage, f"user,events-missed={SLOW}").start_slow_script()
+    a.reload(f"user,events-missed={SLOW} #2")
+    a.send("next")
+    within("the reload is noted", lambda: "was" in words("data/handlers.lock"))
+    stop(a)
+    a.start().reload(f"user,events-missed={SLOW} #3")
+    a.stop()
+    a.open_gate()
+    a.start()
+    expect("slow", "end", "next")
+
+
+@test
+def an_orphan_finishes_after_a_reload_and_a_stop(stage):
+    finish_after_a_reload(stage, Host.stop_at_once)
+
+
+@test
+def an_orphan_finishes_after_a_reload_and_a_crash(stage):
+    finish_after_a_reload(stage, Host.crash)
+
+
 play_all()
