@@ -63,6 +63,7 @@ static struct handler *parse(struct handlers *h, const char *line, char *error, 
     r->reader = bytes_hash(bytes_of_string(line), 0) | UINT64_C(1) << 63;
     r->script = equals == NULL ? r->line : r->line + (equals - line) + 1;
     size_t length = equals == NULL ? 0 : (size_t)(equals - line);
+    snprintf(r->selectors, sizeof r->selectors, "%.*s%s", (int)length, line, length == 0 ? "*" : "");
     if ((parse_judge(r, line, length) || parse_selectors(r, line, length)) && r->script[0] != '\0') {
         return r;
     }
@@ -131,6 +132,7 @@ static void take_over(struct handler **old, struct handler **fresh)
     }
     kept->next = r->next, kept->line = r->line, kept->script = r->script, kept->filter = r->filter;
     r->line = before.line, r->filter = before.filter;
+    memcpy(kept->selectors, r->selectors, sizeof kept->selectors);
     kept->is_taken = true;
     handler_free(r);
 }

@@ -14,14 +14,22 @@
 
 #define NESTED_SESSIONS_MAX 4
 
-void handlers_note_stop(struct handlers *h, int asking_session)
+static void assign_roles(struct handler *r, int asker, enum run_role (*role_of)(int script))
 {
-    for (struct handler *r = h->first; r != NULL; r = r->next) {
+    for (; r != NULL; r = r->next) {
         if (r->running != NULL) {
-            r->run.role = script_session(r->running) == asking_session ? ROLE_ASKER : ROLE_INTERRUPTED;
+            enum run_role role = script_session(r->running) == asker ? ROLE_ASKER : role_of(script_session(r->running));
+            r->run.role = role > r->run.role ? role : r->run.role;
             survivors_note(r, r->errand);
         }
     }
+}
+
+void handlers_note_stop(struct handlers *h, int asking_session, enum run_role (*role_of)(int script))
+{
+    int asker = handlers_find_script(h, asking_session);
+    assign_roles(h->first, asker, role_of);
+    assign_roles(h->gone, asker, role_of);
 }
 
 void handlers_begin_wait(struct handlers *h)
@@ -33,12 +41,6 @@ void handlers_begin_wait(struct handlers *h)
 void handlers_end_wait(struct handlers *h)
 {
     h->obstacle = OBSTACLE_STOP_OVER;
-    for (struct handler *r = h->first; r != NULL; r = r->next) {
-        if (r->running != NULL && r->run.role == ROLE_INTERRUPTED) {
-            r->run.role = ROLE_OUTLASTING;
-            survivors_note(r, r->errand);
-        }
-    }
 }
 
 static bool has_session(const struct handler *r, int session)

@@ -16,10 +16,16 @@ static struct note format(const char *before, struct note_key key, const char *a
     return note;
 }
 
+/* 0.6.0 ignores what stands before the key, so it reads each event that must not run again as missed. */
 struct note notes_line(struct note_key key, enum fate fate)
 {
-    static const char *const words[FATES] = {[FATE_OPEN] = " open", [FATE_KILLED] = " killed", [FATE_MISSED] = " missed"};
-    return fate == FATE_DONE ? format("done ", key, "") : format("", key, words[fate]);
+    static const struct {
+        const char *before, *after;
+    } words[FATES] = {
+        [FATE_OPEN] = {"", " open"},        [FATE_KILLED] = {"", " killed"}, [FATE_MISSED] = {"", " missed"},
+        [FATE_LOST] = {"lost ", " missed"}, [FATE_DONE] = {"done ", ""},
+    };
+    return format(words[fate].before, key, words[fate].after);
 }
 
 struct note notes_alias(struct note_key key, uint64_t writer)

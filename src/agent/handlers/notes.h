@@ -16,7 +16,7 @@ struct note_key {
     uint64_t reader, life, number;
 };
 
-/* Without the last newline. */
+/* Without its newline. */
 struct note {
     char text[128];
 };

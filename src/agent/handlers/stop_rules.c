@@ -15,12 +15,13 @@ static const bool waits[OBSTACLES][WORK_KINDS] = {
 };
 
 /* A script that may have caused the stop must not run again: it could restart the agent for ever. */
-static const enum fate fates[ROLES][2] = {
-    /*                    first run    repeat */
-    [ROLE_NONE] =        {FATE_KILLED, FATE_KILLED},
-    [ROLE_INTERRUPTED] = {FATE_KILLED, FATE_MISSED},
-    [ROLE_OUTLASTING] =  {FATE_MISSED, FATE_MISSED},
-    [ROLE_ASKER] =       {FATE_MISSED, FATE_MISSED},
+static const enum fate fates[ROLES][2][2] = {
+    /*                     first run                   repeat                   */
+    /*                     plain        selects        plain        selects     */
+    [ROLE_NONE] =        {{FATE_KILLED, FATE_MISSED}, {FATE_LOST,   FATE_MISSED}},
+    [ROLE_INTERRUPTED] = {{FATE_KILLED, FATE_MISSED}, {FATE_LOST,   FATE_MISSED}},
+    [ROLE_SUSPECT] =     {{FATE_LOST,   FATE_MISSED}, {FATE_LOST,   FATE_MISSED}},
+    [ROLE_ASKER] =       {{FATE_MISSED, FATE_MISSED}, {FATE_MISSED, FATE_MISSED}},
 };
 /* clang-format on */
 
@@ -29,9 +30,9 @@ bool stop_rules_must_wait(enum obstacle obstacle, enum work_kind work)
     return waits[obstacle][work];
 }
 
-enum fate stop_rules_fate_if_killed(enum run_role role, bool is_repeat)
+enum fate stop_rules_fate_if_killed(enum run_role role, bool is_repeat, bool selects_missed)
 {
-    return fates[role][is_repeat];
+    return fates[role][is_repeat][selects_missed];
 }
 
 bool stop_rules_was_killed(int signal, int exit_code)

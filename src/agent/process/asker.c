@@ -4,18 +4,30 @@
  */
 #include "agent/process/asker.h"
 
+#include "agent/handlers/processes.h"
+#include "core/base/bytes.h"
+
+#include <ctype.h>
 #include <errno.h>
 #include <signal.h>
 #include <unistd.h>
 
+/* Those of systemctl, service, init scripts, runit, OpenRC, supervisorctl and docker. The commands of daemontools and s6 take none. */
+#define STOP_WORDS                                                                                                                         \
+    "restart,try-restart,condrestart,force-restart,reload-or-restart,try-reload-or-restart,force-reload,"                                  \
+    "stop,force-stop,down,term,kill,svc,s6-svc"
+
+/* ---- signals ---- */
+
 static void (*libuv_handler)(int number);
-static volatile sig_atomic_t sender_session;
+static volatile sig_atomic_t sender, sender_session;
 
 /* libuv does not tell who sent a signal. Each script leads a session, so the sender's session names the script. */
 static void note_sender(int number, siginfo_t *signal, void *context)
 {
     int former_errno = errno;
     (void)context;
+    sender = signal->si_pid;
     sender_session = signal->si_pid > 0 ? getsid(signal->si_pid) : 0;
     errno = former_errno;
     libuv_handler(number);
@@ -41,4 +53,114 @@ void asker_watch_signals(void)
 int asker_session(void)
 {
     return sender_session;
+}
+
+static void keep_newest(void *context, pid_t pid)
+{
+    pid_t *newest = context;
+    *newest = pid > *newest ? pid : *newest;
+}
+
+/* A program such as pkill can end before we learn where it came from. A script that has slept since before then did not run it. */
+static bool may_have_sent_signal(int script)
+{
+    bool is_sender_gone = sender > 0 && getsid(sender) < 0 && (sender_session < 0 || getsid(sender_session) < 0);
+    if (!is_sender_gone || script > sender) {
+        return false;
+    }
+
+    pid_t newest = 0;
+    processes_visit_tree(script, keep_newest, &newest);
+    return newest > sender || !processes_is_asleep(newest);
+}
+
+/* ---- commands of supervisors ---- */
+
+static const char *last_part(const char *path)
+{
+    const char *part = path;
+    for (const char *at = path; *at != '\0'; at++) {
+        part = at[0] == '/' && at[1] != '\0' ? at + 1 : part;
+    }
+    return part;
+}
+
+/* "hearsay" also stands for hearsay.service and hearsay-agent. */
+static bool is_one_of(const char *word, const struct words *names)
+{
+    for (size_t i = 0; i < names->count; i++) {
+        size_t length = strlen(names->at[i]);
+        if (length > 0 && strncmp(word, names->at[i], length) == 0 && !isalpha((unsigned char)word[length])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool asker_is_stop_command(const struct words *command, const struct words *names)
+{
+    bool has_stop_word = false, has_name = false;
+    for (size_t i = 0; i < command->count; i++) {
+        const char *word = last_part(command->at[i]);
+        has_stop_word |= lists_has_name(STOP_WORDS, bytes_of_string(word));
+        has_name |= i > 0 && is_one_of(word, names); /* `hearsay query restart` stops nothing */
+    }
+    return has_stop_word && has_name;
+}
+
+static void add_unit_name(struct words *names)
+{
+    struct words groups = processes_read(getpid(), "cgroup");
+    char *suffix = groups.count > 0 ? strstr(groups.at[0], ".service\n") : NULL;
+    if (suffix != NULL) {
+        *suffix = '\0';
+        lists_add_word(names, last_part(groups.at[0]));
+    }
+    lists_free_words(&groups);
+}
+
+/* What a supervisor may call this agent. */
+static struct words own_names(void)
+{
+    struct words names = {0};
+    lists_add_word(&names, "hearsay");
+    lists_add_word(&names, "serf");
+    add_unit_name(&names);
+
+    const char *at_supervisord = getenv("SUPERVISOR_GROUP_NAME"), *at_openrc = getenv("RC_SVCNAME");
+    if (at_supervisord != NULL) {
+        lists_add_word(&names, at_supervisord);
+        lists_add_word(&names, "all");
+    }
+    if (at_openrc != NULL) {
+        lists_add_word(&names, at_openrc);
+    }
+    return names;
+}
+
+struct command_search {
+    struct words names;
+    bool is_found;
+};
+
+static void look_at_command(void *context, pid_t pid)
+{
+    struct command_search *search = context;
+    struct words command = processes_read(pid, "cmdline");
+    search->is_found |= asker_is_stop_command(&command, &search->names);
+    lists_free_words(&command);
+}
+
+enum run_role asker_later_role(int script)
+{
+    struct command_search search = {.names = own_names()};
+    processes_visit_tree(script, look_at_command, &search);
+    lists_free_words(&search.names);
+    return search.is_found ? ROLE_ASKER : ROLE_INTERRUPTED;
+}
+
+enum run_role asker_first_role(int script)
+{
+    enum run_role role = asker_later_role(script);
+    return role != ROLE_ASKER && may_have_sent_signal(script) ? ROLE_SUSPECT : role;
 }

@@ -57,4 +57,78 @@ def an_orphan_finishes_after_a_reload_and_a_crash(stage):
     finish_after_a_reload(stage, Host.crash)
 
 
+def problems(a: Host) -> str:
+    """A busy machine has problems of its own, so the exit code tells nothing."""
+    return " ".join(a.call("status", "--all").stdout.split())
+
+
+@test
+def a_killed_script_runs_once_more_and_is_then_reported(stage):
+    a = Host(stage, f"user={SLOW}").start_slow_script(**MIXED)
+    a.stop()
+    a.start().send("next")
+    expect("slow", "slow")
+    assert "handler-interrupted" not in problems(a)
+
+    a.stop_at_once()
+    kill_all_in(stage.work)
+    a.start()
+    expect("slow", "slow", "next")
+    within("status reports the event", lambda: "event 1 of a does not run again" in problems(a))
+
+
+@test
+def a_handler_that_selects_events_missed_is_not_rerun(stage):
+    a = Host(stage, f"user,events-missed={SLOW}").start_slow_script()
+    a.stop_at_once()
+    kill_all_in(stage.work)
+    a.start()
+    expect("slow", "events-missed")
+
+
+def restart_during(stage, command: str) -> Host:
+    write_program("systemctl", SLOW)
+    a = Host(stage, f"user=./{command}; true").start_slow_script(**MIXED)
+    a.stop_at_once()
+    kill_all_in(stage.work)
+    a.start().send("next")
+    return a
+
+
+@test
+def a_script_that_waits_for_systemctl_restarts_its_agent_once(stage):
+    a = restart_during(stage, "systemctl restart hearsay")
+    expect("slow", "next")
+    assert "handler-interrupted" not in problems(a)
+
+
+@test
+def a_script_that_restarts_another_service_runs_again(stage):
+    restart_during(stage, "systemctl restart nginx")
+    expect("slow", "slow")
+
+
+@test
+def a_script_whose_kill_command_has_ended_restarts_its_agent_once(stage):
+    """The agent is frozen until the signal's sender is gone."""
+    write_program("halt", "kill -STOP $1; until grep -q '^State:.T' /proc/$1/status; do :; done; kill $1")
+    a = Host(stage, f"user={SLOW}; ./halt $PPID; (kill -CONT $PPID; sleep 99); true").start_slow_script(**MIXED)
+    a.open_gate()
+    assert a.process.wait() == 0
+    a.start().send("next")
+    expect("slow", "end", "next")
+
+
+@test
+def a_script_that_crashes_its_host_does_not_loop(stage):
+    a = Host(stage, f"user={SLOW}").start_slow_script()
+    a.send("next")
+    for runs in 1, 2:
+        expect(*["slow"] * runs)
+        a.crash()
+        kill_all_in(stage.work)
+        a.start()
+    expect("slow", "slow", "next")
+
+
 play_all()

@@ -1,7 +1,7 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# Docker, systemd, init scripts and the agent's own handlers stop it, as "How an agent stops" in doc/cluster.md says.
+# Docker, systemd, init scripts and the agent's own handlers stop it, as "How an agent stops" in doc/reference/handlers.md says.
 import json
 import os
 import shlex
@@ -241,12 +241,13 @@ def a_script_that_hangs_holds_up_only_its_own_handler_after_a_restart(stage: Sta
     assert words(got) == ["one", "ping", "end-one", "two", "end-two"]
 
 
-def supervised(stage: Stage) -> Agent:
+def supervised(stage: Stage, selectors: str = "user,events-missed") -> Agent:
     """The script for `upgrade` notes its session and waits for the file `go`. Its trap takes a moment."""
     work = stage.work
-    script = (f"echo ${{SERF_USER_EVENT:-missed}} >>{work}/got; [ \"$SERF_USER_EVENT\" = upgrade ] || exit 0; "
+    script = (f"[ $SERF_EVENT = member-join ] && exit; "
+              f"echo ${{SERF_USER_EVENT:-missed}} >>{work}/got; [ \"$SERF_USER_EVENT\" = upgrade ] || exit 0; "
               f"trap 'sleep .2; touch {work}/trapped; exit 1' TERM; echo $$ >>{work}/sessions; {gate(stage, 'go')}; echo end >>{work}/got")
-    return Agent(stage, "a", 1, "--data-dir", str(work / "data"), "--event-handler", "user,events-missed=" + script)
+    return Agent(stage, "a", 1, "--data-dir", str(work / "data"), "--event-handler", f"{selectors}={script}")
 
 
 def send_upgrade_and_next(stage: Stage, a: Agent) -> None:
@@ -285,7 +286,7 @@ def a_handler_waits_for_a_supervisor_that_kills_it(stage: Stage) -> None:
 
 
 def a_script_that_each_stop_kills_runs_twice_at_most(stage: Stage) -> None:
-    a = supervised(stage).start()
+    a = supervised(stage, "*").start()
     send_upgrade_and_next(stage, a)
     for run in 1, 2:
         within("the script waits", lambda: len(words(stage.work / "sessions")) == run)
@@ -299,7 +300,7 @@ def a_script_that_each_stop_kills_runs_twice_at_most(stage: Stage) -> None:
 
 def a_script_that_an_impatient_supervisor_kills_runs_once_more(stage: Stage) -> None:
     """As after `docker stop -t 2`, the agent does not live to see its script die."""
-    a = supervised(stage).start()
+    a = supervised(stage, "*").start()
     send_upgrade_and_next(stage, a)
     for run in 1, 2:
         within("the script waits", lambda: len(words(stage.work / "sessions")) == run)

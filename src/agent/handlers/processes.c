@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See processes.h.
+ */
+#include "agent/handlers/processes.h"
+
+#include "agent/base/text.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#define FILE_BYTES_MAX ((size_t)1 << 20)
+#define TREE_MAX 256
+
+struct tree {
+    pid_t at[TREE_MAX];
+    size_t count;
+};
+
+struct words processes_read(pid_t pid, const char *name)
+{
+    struct words words = {0};
+    char *path = text_format("/proc/%d/%s", (int)pid, name);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    free(path);
+    if (fd < 0) {
+        return words;
+    }
+
+    struct text content = {0};
+    char piece[4096];
+    for (ssize_t size; content.size < FILE_BYTES_MAX && (size = read(fd, piece, sizeof piece)) > 0;) {
+        text_put(&content, piece, (size_t)size);
+    }
+    close(fd);
+
+    for (size_t at = 0; at < content.size; at += strlen(content.data + at) + 1) {
+        lists_add_word(&words, content.data + at);
+    }
+    text_deinit(&content);
+    return words;
+}
+
+bool processes_is_asleep(pid_t pid)
+{
+    struct words status = processes_read(pid, "status");
+    bool is_asleep = status.count > 0 && strstr(status.at[0], "\nState:\tS") != NULL;
+    lists_free_words(&status);
+    return is_asleep;
+}
+
+static void add_ids(struct tree *tree, char *list)
+{
+    for (long id; tree->count < TREE_MAX && (id = strtol(list, &list, 10)) > 0;) {
+        tree->at[tree->count++] = (pid_t)id;
+    }
+}
+
+/* Each thread has children of its own. */
+static void add_children(struct tree *tree, pid_t parent)
+{
+    char path[64];
+    (void)snprintf(path, sizeof path, "/proc/%d/task", (int)parent);
+    DIR *threads = opendir(path);
+    if (threads == NULL) {
+        return;
+    }
+
+    for (const struct dirent *thread; (thread = readdir(threads)) != NULL;) {
+        (void)snprintf(path, sizeof path, "task/%.16s/children", thread->d_name);
+        struct words children = processes_read(parent, path);
+        if (children.count > 0) {
+            add_ids(tree, children.at[0]);
+        }
+        lists_free_words(&children);
+    }
+    closedir(threads);
+}
+
+void processes_visit_tree(pid_t pid, void (*visit)(void *context, pid_t pid), void *context)
+{
+    struct tree tree = {{pid}, 1};
+    for (size_t i = 0; i < tree.count; i++) {
+        visit(context, tree.at[i]);
+        add_children(&tree, tree.at[i]);
+    }
+}

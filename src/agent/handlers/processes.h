@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What /proc tells about other processes. Any of them may end meanwhile, and then looks empty.
+ */
+#ifndef HEARSAY_AGENT_HANDLERS_PROCESSES_H
+#define HEARSAY_AGENT_HANDLERS_PROCESSES_H
+
+#include "agent/base/lists.h"
+
+#include <sys/types.h>
+
+/* Reads /proc/PID/NAME, up to 1 MiB, and splits it at NUL bytes. Free the result with lists_free_words. */
+struct words processes_read(pid_t pid, const char *name);
+bool processes_is_asleep(pid_t pid);
+/* Visits the process and its descendants. */
+void processes_visit_tree(pid_t pid, void (*visit)(void *context, pid_t pid), void *context);
+
+#endif
