@@ -50,5 +50,17 @@ def another_user_holds_no_handler_up(stage):
         expect("first", "second")
 
 
+@test
+def an_agent_behind_an_init_lets_traps_run(stage):
+    stop_container_with_a_script(stage, """./tini -c '"$@" & trap "kill $!" TERM; wait; wait' init""")
+    expect("slow", "trap")
+
+
+@test
+def scripts_outlive_an_agent_that_is_not_the_main_process(stage):
+    stop_container_with_a_script(stage, """./tini -c 'sleep 999 & "$@" & trap "kill $!" TERM; wait; wait' init""")
+    expect("slow", "end")
+
+
 need_containers()
 play_all()
