@@ -87,7 +87,7 @@ def a_handler_that_selects_events_missed_is_not_rerun(stage):
 
 
 def restart_during(stage, command: str) -> Host:
-    write_program("systemctl", SLOW)
+    write_program(f"{stage.work}/systemctl", SLOW)
     a = Host(stage, f"user=./{command}; true").start_slow_script(**MIXED)
     a.stop_at_once()
     kill_all_in(stage.work)
@@ -111,7 +111,7 @@ def a_script_that_restarts_another_service_runs_again(stage):
 @test
 def a_script_whose_kill_command_has_ended_restarts_its_agent_once(stage):
     """The agent is frozen until the signal's sender is gone."""
-    write_program("halt", "kill -STOP $1; until grep -q '^State:.T' /proc/$1/status; do :; done; kill $1")
+    write_program(f"{stage.work}/halt", "kill -STOP $1; until grep -q '^State:.T' /proc/$1/status; do :; done; kill $1")
     a = Host(stage, f"user={SLOW}; ./halt $PPID; (kill -CONT $PPID; sleep 99); true").start_slow_script(**MIXED)
     a.open_gate()
     assert a.process.wait() == 0
@@ -129,6 +129,14 @@ def a_script_that_crashes_its_host_does_not_loop(stage):
         kill_all_in(stage.work)
         a.start()
     expect("slow", "slow", "next")
+
+
+@test
+def a_trap_finishes_at_the_timeout(stage):
+    a = Host(stage, "user=./deploy; true", data_dir=None, handler_timeout="5s")
+    write_program("deploy", f"trap 'sleep .1; echo trap >>got; exit 1' TERM; {SLOW}")
+    a.start().send("slow", "next")
+    expect("slow", "trap", "next")
 
 
 play_all()
