@@ -21,6 +21,9 @@ static void assign_roles(struct handler *r, int asker, enum run_role (*role_of)(
             enum run_role role = script_session(r->running) == asker ? ROLE_ASKER : role_of(script_session(r->running));
             r->run.role = role > r->run.role ? role : r->run.role;
             survivors_note(r, r->errand);
+            if (role == ROLE_ASKER) {
+                script_lift_limit(r->running);
+            }
         }
     }
 }
@@ -30,6 +33,7 @@ void handlers_note_stop(struct handlers *h, int asking_session, enum run_role (*
     int asker = handlers_find_script(h, asking_session);
     assign_roles(h->first, asker, role_of);
     assign_roles(h->gone, asker, role_of);
+    survivors_tell_keeper(h);
 }
 
 void handlers_begin_wait(struct handlers *h)

@@ -22,8 +22,8 @@ struct note notes_line(struct note_key key, enum fate fate)
     static const struct {
         const char *before, *after;
     } words[FATES] = {
-        [FATE_OPEN] = {"", " open"},        [FATE_KILLED] = {"", " killed"}, [FATE_MISSED] = {"", " missed"},
-        [FATE_LOST] = {"lost ", " missed"}, [FATE_DONE] = {"done ", ""},
+        [FATE_OPEN] = {"", " open"},        [FATE_KILLED] = {"", " killed"},          [FATE_MISSED] = {"", " missed"},
+        [FATE_LOST] = {"lost ", " missed"}, [FATE_OVERDUE] = {"overdue ", " missed"}, [FATE_DONE] = {"done ", ""},
     };
     return format(words[fate].before, key, words[fate].after);
 }

@@ -5,13 +5,15 @@
  *  - Each handler has a claim: an abstract socket, which needs no file. The handler starts no script while a survivor holds it.
  *  - With a data directory, handlers.lock has notes on the events whose scripts were running when the agent ended.
  *  - A handler that has installed an item leaves a marker beside that item, until its agent has seen the result.
+ *  - The keeper (keeper.h) ends a survivor at its time limit.
  *
  * A script whose end must be noted runs inside a small shell, which holds lock and claim. Any other script runs as under Serf, so that
- * `exec`, $$ and $PPID keep their meaning. A stopping agent hands the claim of such a script to a keeper (script_hand_over_claim).
+ * `exec`, $$ and $PPID keep their meaning. A stopping agent hands the claim of such a script to a process (script_hand_over_claim).
  */
 #ifndef HEARSAY_AGENT_HANDLERS_SURVIVORS_H
 #define HEARSAY_AGENT_HANDLERS_SURVIVORS_H
 
+#include "agent/handlers/keeper.h"
 #include "agent/handlers/stop_rules.h"
 
 #define SURVIVORS_POLL_MS 200
@@ -19,7 +21,6 @@
 struct errand;
 struct handler;
 struct handlers;
-struct text;
 
 /* The shell around a script keeps this descriptor open, and with it the lock of the agent that started it. */
 struct survivor_lock {
@@ -31,6 +32,7 @@ struct survivor_lock {
 /* Only survivors.c uses the fields of these two structs. */
 struct survivors {
     struct survivor_lock events, items;
+    struct keeper keeper;
     void (*on_items_free)(void);
     uint64_t scope;       /* names this agent among those of the host, also over a restart; 0 = handlers take no claims */
     uint64_t deadline_ms; /* of uv_now: then the wait for claims ends; no reload moves it */
@@ -70,5 +72,9 @@ enum fate survivors_note(const struct handler *r, const struct errand *e);
 void survivors_rename(struct handler *r);
 /* The agent ends. If the handler's script runs, it becomes a survivor. */
 void survivors_leave_behind(struct handler *r);
+/* A script has begun or ended, or its role has changed. */
+void survivors_tell_keeper(struct handlers *h);
+/* From now on the keeper watches the scripts. */
+void survivors_hand_over(struct handlers *h);
 
 #endif

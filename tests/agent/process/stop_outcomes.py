@@ -139,4 +139,56 @@ def a_trap_finishes_at_the_timeout(stage):
     expect("slow", "trap", "next")
 
 
+SERVER = """
+import os, socket, sys, time
+kind = sys.argv[1]
+server = socket.socket(socket.AF_UNIX if kind == "unix" else socket.AF_INET, socket.SOCK_DGRAM if kind == "udp" else socket.SOCK_STREAM)
+server.bind("socket" if kind == "unix" else ("127.0.0.1", 0))
+if kind != "udp":
+    server.listen()
+print(os.getpid(), file=open("daemons", "a"), flush=True)
+time.sleep(999)
+"""
+
+
+def outlive_the_timeout(stage, script: str, daemons: int, stop, **settings) -> Host:
+    a = Host(stage, f"user={SLOW}; {script}", handler_timeout="12s", **settings)
+    Path("server.py").write_text(SERVER)
+    write_program("worker", "echo $$ >>$1; exec sleep 999")
+    a.start_slow_script().send("next")
+    a.open_gate()
+    stop(a)
+
+    within("the script has started all", lambda: len(words("daemons")) == daemons and len(words("scripts")) == 2)
+    within("the script has ended", lambda: not any(map(is_alive, words("scripts"))))
+    assert all(map(is_alive, words("daemons")))
+    return a
+
+
+@test
+def the_timeout_ends_an_orphan_but_not_its_servers(stage):
+    server = f"{sys.executable} -S server.py"
+    script = (f"{server} tcp & {server} udp & {server} unix | ./worker daemons & "
+              "setsid ./worker daemons & (./worker daemons &); nohup ./worker daemons & "
+              "trap 'echo trap >>got; exit' TERM; ./worker scripts & wait")
+    a = outlive_the_timeout(stage, script, 7, Host.stop_at_once)
+    a.start()
+    expect("slow", "end", "trap", "next")
+
+
+@test
+def the_timeout_ends_a_stubborn_orphan_after_a_crash(stage):
+    outlive_the_timeout(stage, "./worker daemons & trap '' TERM; ./worker scripts; true", 1, Host.crash, data_dir=None)
+
+
+@test
+def the_timeout_spares_a_script_that_asked_for_the_stop(stage):
+    a = Host(stage, f"user=kill $PPID; {SLOW}", "user=echo $$ >other; sleep 999", handler_timeout="10s").start()
+    a.call("event", "--coalesce=false", "slow")
+    assert a.process.wait() == 0
+    within("the other script has ended", lambda: words("other") and not is_alive(words("other")[0]))
+    a.open_gate()
+    expect("slow", "end")
+
+
 play_all()
