@@ -32,6 +32,8 @@ struct survivor_lock {
 /* Only survivors.c uses the fields of these two structs. */
 struct survivors {
     struct survivor_lock events, items;
+    struct lock_holder *holders; /* of the lock of events, while work waits for it */
+    uint64_t opened_ms;
     struct keeper keeper;
     void (*on_items_free)(void);
     uint64_t scope;       /* names this agent among those of the host, also over a restart; 0 = handlers take no claims */

@@ -191,4 +191,37 @@ def the_timeout_spares_a_script_that_asked_for_the_stop(stage):
     expect("slow", "end")
 
 
+@test
+def an_orphan_delays_only_its_edited_handler_and_status_names_it(stage):
+    other = "user=echo $SERF_USER_EVENT >>others"
+    a = Host(stage, f"user:slow,user:next={SLOW}", other).start_slow_script()
+    a.stop_at_once()
+    a.configure(event_handlers=[f"user:slow,user:next={SAY} #secret", other])
+    a.start().send("next")
+    within("the other handler runs", lambda: "next" in words("others"))
+    within("status names the script", lambda: f"process group {words('scripts')[0]}" in problems(a))
+    assert "secret" not in problems(a)
+
+    a.open_gate()
+    expect("slow", "end", "next")
+    within("the problem is over", lambda: "handler-orphaned" not in problems(a))
+
+
+@test
+def the_orphan_of_a_removed_handler_delays_nothing(stage):
+    a = Host(stage, f"user:slow={SLOW}").start_slow_script()
+    a.crash()
+    a.configure(event_handlers=[f"user:next={SAY}"])
+    a.start().send("next")
+    expect("slow", "next")
+
+
+@test
+def status_names_an_orphan_without_a_data_directory(stage):
+    a = Host(stage, f"user={SLOW}", data_dir=None).start_slow_script()
+    a.stop_at_once()
+    a.start().send("next")
+    within("status names the handler", lambda: "The handler for user waits" in problems(a))
+
+
 play_all()
