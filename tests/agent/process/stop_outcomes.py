@@ -224,4 +224,21 @@ def status_names_an_orphan_without_a_data_directory(stage):
     within("status names the handler", lambda: "The handler for user waits" in problems(a))
 
 
+@test
+def leave_keeps_its_connection_until_it_exits(stage):
+    """A container ends with that connection. A full pipe holds the command at its last output."""
+    a = Host(stage).start()
+    reader, writer = os.pipe2(os.O_NONBLOCK)
+    with suppress(BlockingIOError):
+        while True:
+            os.write(writer, bytes(4096))
+    os.set_blocking(writer, True)
+
+    leave = subprocess.Popen([PROGRAM, "leave"], stdin=subprocess.DEVNULL, stdout=writer, stderr=subprocess.DEVNULL)
+    assert a.process.wait() == 0
+    assert any("socket:" in os.path.realpath(fd) for fd in Path(f"/proc/{leave.pid}/fd").iterdir())
+    os.read(reader, 4096)
+    assert leave.wait() == 0
+
+
 play_all()
