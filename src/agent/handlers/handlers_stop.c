@@ -47,17 +47,31 @@ void handlers_end_wait(struct handlers *h)
     h->obstacle = OBSTACLE_STOP_OVER;
 }
 
-static bool has_session(const struct handler *r, int session)
+static struct handler *find_session(struct handler *r, int session)
 {
     while (r != NULL && (r->running == NULL || script_session(r->running) != session)) {
         r = r->next;
     }
-    return r != NULL;
+    return r;
 }
 
-static bool runs_session(const struct handlers *h, int session)
+struct handler *handler_of_session(const struct handlers *h, int session)
 {
-    return has_session(h->first, session) || has_session(h->gone, session);
+    struct handler *r = find_session(h->first, session);
+    return r != NULL ? r : find_session(h->gone, session);
+}
+
+struct script *handler_give_up_script(struct handler *r)
+{
+    struct script *script = r->running;
+    survivors_leave_behind(r);
+    handlers_end_wait(r->h);
+
+    errand_release(r->errand);
+    r->running = NULL;
+    r->errand = NULL;
+    r->h->running--;
+    return script;
 }
 
 /* Returns the session from which this one was started, or 0. */
@@ -80,7 +94,7 @@ static pid_t find_parent_session(pid_t session)
 int handlers_find_script(const struct handlers *h, int session)
 {
     for (int depth = 0; session > 0 && depth < NESTED_SESSIONS_MAX; depth++) {
-        if (runs_session(h, session)) {
+        if (handler_of_session(h, session) != NULL) {
             return session;
         }
         session = find_parent_session(session);
@@ -94,7 +108,7 @@ enum stop_scripts handlers_running(const struct handlers *h, int asking_session)
     if (h->running == 0) {
         return SCRIPTS_NONE;
     }
-    return h->running == 1 && runs_session(h, asking_session) ? SCRIPTS_ONLY_ASKER : SCRIPTS_OTHERS;
+    return h->running == 1 && handler_of_session(h, asking_session) != NULL ? SCRIPTS_ONLY_ASKER : SCRIPTS_OTHERS;
 }
 
 static void terminate_all(const struct handler *r)

@@ -78,5 +78,7 @@ void survivors_leave_behind(struct handler *r);
 void survivors_tell_keeper(struct handlers *h);
 /* From now on the keeper watches the scripts. */
 void survivors_hand_over(struct handlers *h);
+/* Leaves the locks to the survivors. Call it when the disk queue is empty. */
+void survivors_close(struct handlers *h);
 
 #endif

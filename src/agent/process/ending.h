@@ -11,6 +11,7 @@
 #define HEARSAY_AGENT_PROCESS_ENDING_H
 
 #include "agent/delivery/dispatch.h"
+#include "agent/process/late_answer.h"
 
 struct ending {
     struct agent *agent;
@@ -20,6 +21,7 @@ struct ending {
     uint64_t traps_until_ms; /* the same */
     bool can_outlive;        /* scripts survive the agent */
     bool is_leave_over;
+    struct late_answer late_answer;
 };
 
 uint64_t ending_leave_limit_ms(const struct hearsay_options *node);

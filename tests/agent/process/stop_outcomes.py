@@ -241,4 +241,30 @@ def leave_keeps_its_connection_until_it_exits(stage):
     assert leave.wait() == 0
 
 
+def retire_by_query(stage, then: str, **variables: str) -> Host:
+    key = "A" * 43 + "="
+    a = Host(stage, f'query="$HEARSAY" leave >/dev/null && {{ {then} echo retired; }}', items_dir="items", store=True, encrypt_key=key)
+    write_program("start", f'exec "$HEARSAY" agent {shlex.join(a.flags)} >>1.log 2>&1')
+    b = Agent(stage, "b", 2, "--join", a.start(**variables).ip, "--encrypt", key).start()
+    within("b has joined", lambda: b.run("members").count("alive") == 2)
+
+    with open("answers", "w") as answers:
+        subprocess.Popen([PROGRAM, "query", "--rpc-addr", f"{b.ip}:7373", "--timeout", "90s", "retire"], stdout=answers,
+                         stderr=subprocess.DEVNULL)
+    assert a.process.wait() == 0
+    within("the answer arrives", lambda: "retired" in words("answers"))
+    return a
+
+
+@test
+def a_query_handler_leaves_and_then_answers_under_a_supervisor(stage):
+    retire_by_query(stage, "", **MIXED)
+
+
+@test
+def a_query_handler_leaves_starts_an_agent_and_then_answers(stage):
+    a = retire_by_query(stage, "./start &")
+    within("the new agent runs", lambda: a.call("info").returncode == 0)
+
+
 play_all()
