@@ -11,7 +11,7 @@ import sys
 from contextlib import suppress
 from pathlib import Path
 
-from scripted import GATE, MIXED, PROGRAM, SAY, SLOW, Host, expect, expect_only, is_alive, kill_all_in, play_all, test, words, write_program
+from scripted import GATE, MIXED, PROGRAM, SAY, SLOW, Host, expect, is_alive, kill_all_in, play_all, test, words, write_program
 from stage import Agent, within
 
 
@@ -265,6 +265,16 @@ def a_query_handler_leaves_and_then_answers_under_a_supervisor(stage):
 def a_query_handler_leaves_starts_an_agent_and_then_answers(stage):
     a = retire_by_query(stage, "./start &")
     within("the new agent runs", lambda: a.call("info").returncode == 0)
+
+
+@test
+def stored_notes_of_a_reload_a_loss_and_a_timeout_are_read(stage):
+    shutil.copytree(Path(__file__).parent / "../samples/stop-2", stage.work / "data")
+    a = Host(stage, *(f"user:{name},events-missed=. $SCRIPT" for name in ("one", "two", "three")))
+    Path("script").write_text("echo $SERF_EVENT-$HEARSAY_EVENT_NUMBER >>got")
+    a.start(SCRIPT="./script").stop()
+    assert sorted(words("got")) == ["events-missed-2", "events-missed-3"], words("got")
+    assert "handler-interrupted" in a.log.read_text() and "exceeded handler_timeout" in a.log.read_text()
 
 
 play_all()
