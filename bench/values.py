@@ -21,7 +21,6 @@ import time
 from contextlib import ExitStack
 from http.client import HTTPConnection
 from pathlib import Path
-from statistics import median
 from typing import Callable
 
 from rows import IS_QUICK, PROGRAM, missed, row
@@ -98,7 +97,25 @@ def await_port(port: int) -> None:
         require(f"a server listens at port {port}", lambda: probe.connect_ex(("127.0.0.1", port)) == 0)
 
 
+def pack(**fields: bytes | int) -> bytes:
+    """A map in MessagePack."""
+    def item(value: bytes | int) -> bytes:
+        return struct.pack(">BI", 0xCE, value) if isinstance(value, int) else struct.pack(">BI", 0xDB, len(value)) + value
+
+    return bytes([0x80 + len(fields)]) + b"".join(item(name.encode()) + item(value) for name, value in fields.items())
+
+
+def pipeline(connection: socket.socket, requests: list[bytes], success: bytes) -> None:
+    """One request at a time would measure this script. A refusal ends in the connection's timeout."""
+    connection.sendall(b"".join(requests))
+    answers = b""
+    while answers.count(success) < len(requests):
+        answers += connection.recv(1 << 20) or sys.exit("bench values: a server has closed the connection")
+
+
 class Agent:
+    SUCCESS = b"\xa5Error\xa0"
+
     def __init__(self, link: Link, address: str) -> None:
         link.enter(address)
         link.spawn(PROGRAM, *f"agent --node {address} --bind {address} --http-addr 127.0.0.1:7380 --store --encrypt {KEY}".split(),
@@ -107,21 +124,25 @@ class Agent:
         self.http = HTTPConnection("127.0.0.1", 7380)
         self.http.connect()
         self.http.auto_open = False  # a later connection could lead to the other end
-        require("the agent is ready", lambda: self.ask("GET", "/readyz")[0] == 200)
+        require("the agent is ready", lambda: self.ask("/readyz")[0] == 200)
 
-    def ask(self, method: str, path: str, body: bytes | None = None) -> tuple[int, bytes]:
-        self.http.request(method, path, body)
+        self.connection = socket.create_connection(("127.0.0.1", 7373), PATIENCE_S)
+        pipeline(self.connection, [pack(Command=b"handshake", Seq=0) + pack(Version=1)], self.SUCCESS)
+
+    def ask(self, path: str) -> tuple[int, bytes]:
+        self.http.request("GET", path)
         answer = self.http.getresponse()
         return answer.status, answer.read()
 
-    def put(self, key: str, value: bytes) -> None:
-        require("the agent takes a write", lambda: self.ask("PUT", f"/v1/kv/{key}", value)[0] == 200)
+    def put(self, entries: dict[str, bytes]) -> None:
+        requests = [pack(Command=b"kv-put", Seq=seq) + pack(Key=key.encode(), Value=entries[key]) for seq, key in enumerate(entries, 1)]
+        pipeline(self.connection, requests, self.SUCCESS)
 
     def has(self, key: str) -> bool:
-        return self.ask("GET", f"/v1/kv/{key}")[0] == 200
+        return self.ask(f"/v1/kv/{key}")[0] == 200
 
     def count(self) -> int:
-        return int(json.loads(self.ask("GET", "/v1/store")[1])["store"]["entries"])
+        return int(json.loads(self.ask("/v1/store")[1])["store"]["entries"])
 
 
 class Redis:
@@ -130,15 +151,18 @@ class Redis:
         link.spawn(f"{PEER}-server", "--dir", link.enter_context(tempfile.TemporaryDirectory()), "--save", "", "--protected-mode", "no",
                    "--repl-diskless-sync-delay", 0, *["--replicaof", NEAR, "6379"] * (address == FAR))
         await_port(6379)
-        self.stream = socket.create_connection(("127.0.0.1", 6379)).makefile("rwb")
+        self.connection = socket.create_connection(("127.0.0.1", 6379), PATIENCE_S)
+
+    @staticmethod
+    def request(*words: bytes) -> bytes:
+        return b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%b\r\n" % (len(word), word) for word in words)
 
     def ask(self, *words: bytes) -> bytes:
-        self.stream.write(b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%b\r\n" % (len(word), word) for word in words))
-        self.stream.flush()
-        return self.stream.readline().strip()
+        self.connection.sendall(self.request(*words))
+        return self.connection.recv(4096).strip()
 
-    def put(self, key: str, value: bytes) -> None:
-        require(f"{PEER} takes a write", lambda: self.ask(b"SET", key.encode(), value) == b"+OK")
+    def put(self, entries: dict[str, bytes]) -> None:
+        pipeline(self.connection, [self.request(b"SET", key.encode(), value) for key, value in entries.items()], b"+OK\r\n")
 
     def has(self, key: str) -> bool:
         return self.ask(b"EXISTS", key.encode()) == b":1"
@@ -156,9 +180,10 @@ class Pair:
             key = self.write(b"hello")
             require("both ends are connected", lambda: self.far.has(key))
 
-    def write(self, value: bytes) -> str:
-        self.written += 1
-        self.near.put(f"k{self.written}", value)
+    def write(self, *values: bytes) -> str:
+        """Returns the last key."""
+        self.near.put({f"k{number}": value for number, value in enumerate(values, self.written + 1)})
+        self.written += len(values)
         return f"k{self.written}"
 
     def burst_s(self, count: int, size: int) -> float:
@@ -166,8 +191,7 @@ class Pair:
         time.sleep(0.5)  # the link drains
 
         began = time.monotonic()
-        for value in values:
-            self.write(value)
+        self.write(*values)
         return time.monotonic() - began + seconds_until(lambda: self.far.count() >= self.written)
 
     def slowest_s(self, per_second: int, size: int, seconds: int) -> float:
@@ -188,17 +212,15 @@ class Pair:
         return slowest
 
 
-def measure(link: Link, work: Callable[[Pair], float]) -> tuple[float, str, float]:
-    return work(Pair(link, Agent)), PEER, work(Pair(link, Redis)) if PEER else 1
-
-
 def goals() -> None:
     with Link(100, 100) as link:
-        row("slowest of 50 writes of 2 kB a second, 100 ms", "s", *measure(link, lambda pair: pair.slowest_s(50, 2000, 10)), limit=1)
+        row("slowest of 50 writes of 2 kB a second, 100 ms", "s", Pair(link, Agent).slowest_s(50, 2000, 10),
+            PEER, Pair(link, Redis).slowest_s(50, 2000, 10) if PEER else 1, limit=1)
 
     with Link(100, 100) as link:
-        times = measure(link, lambda pair: median(pair.burst_s(300, 20_000) for _ in range(3)))
-        row("300 values of 20 kB, 100 ms", "s", *times, most=2 if PEER else None)
+        ours, theirs = Pair(link, Agent), Pair(link, Redis) if PEER else None
+        for what in "300 values of 20 kB, 100 ms", "the same again, after TCP's slow start":
+            row(what, "s", ours.burst_s(300, 20_000), PEER, theirs.burst_s(300, 20_000) if theirs else 1, 2 if theirs else None)
 
     with Link(0.6, 20) as link:
         row("1 MB over 600 kbit/s", "s", Pair(link, Agent).burst_s(1, 1_000_000), "link", link.least_s(1_000_000), 1.5)
