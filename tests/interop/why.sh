@@ -104,19 +104,27 @@ within "a goodbye" why 0 '^h2 left the cluster itself' h2
 within "h4 is made to leave" sees 1 h4 left
 within "a forced leave" why 0 '^h4 was removed with force-leave' h4
 
-# A pair of its own: a third member could learn of the leave by repair, which does not tell a force-leave from a goodbye.
-ours h9 9 --set awareness_max=1
+# The slowest observer may learn of a force-leave from a peer, in a message that looks like a goodbye.
 ours h8 8
-answers 9
 answers 8
-calls 8 9 # if h8 joined, the news of that could arrive late, and revoke the force-leave
-within "h9 sees h8" sees 9 h8 alive
+calls 8 1
+for number in 1 3 5 6; do
+    within "h$number sees h8" sees $number h8 alive
+done
 kill -STOP "$pid"
-serf force-leave -rpc-addr="$net.9:7373" h8 >/dev/null || fail "force-leave of a living member"
+serf force-leave -rpc-addr="$net.1:7373" h8 >/dev/null || fail "force-leave of a living member"
 kill -KILL "$pid"
-within "h8 goes" sees 9 h8 left
-within "no goodbye" why 0 '^h8 (counts as left. No member that answered got its leave message|was removed with force-leave)' \
-    -rpc-addr="$net.9:7373" h8
+is_down() {
+    sees "$1" h8 left || sees "$1" h8 failed
+}
+for number in 1 3 5 6; do
+    within "h$number gives h8 up" is_down $number
+done
+if sees 1 h8 failed; then # as in Serf, a state sync can revoke the force-leave of a living member
+    serf force-leave -rpc-addr="$net.1:7373" h8 >/dev/null || fail "force-leave of a failed member"
+fi
+within "h8 goes" sees 1 h8 left
+within "no goodbye" why 0 '^h8 (counts as left|was removed with force-leave)' h8
 
 theirs s7 7
 answers 7

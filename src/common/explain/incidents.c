@@ -76,6 +76,14 @@ static void rule_evicted(struct incidents *all, uint32_t p)
     }
 }
 
+/* Members pass on a force-leave in the form of a goodbye. So a goodbye is the member's own only if nobody had missed it before. */
+static bool may_be_forced(const struct evidence *e, uint32_t p, int64_t goodbye_ms)
+{
+    int64_t well_ms = tally_of(e, p, FACTS(BACK) | FACTS(REFUTED) | FACTS(RESTARTED), ANY_TIME).last_ms;
+    struct tally doubts = tally_of(e, p, FACTS(SILENT) | FACTS(REMOVED), well_ms);
+    return doubts.facts > 0 && doubts.first_ms < goodbye_ms + NEWS_MS;
+}
+
 static void rule_left(struct incidents *all, uint32_t p)
 {
     const struct evidence *e = all->evidence;
@@ -85,7 +93,7 @@ static void rule_left(struct incidents *all, uint32_t p)
     int64_t back_ms = tally_of(e, p, FACTS(BACK), ANY_TIME).last_ms;
     struct tally goodbye = tally_of(e, p, FACTS(GOODBYE), back_ms), order = tally_of(e, p, FACTS(REMOVED), back_ms);
     if (goodbye.facts > 0) {
-        (void)incidents_blame(all, CAUSE_LEFT, p, goodbye.first_ms);
+        (void)incidents_blame(all, may_be_forced(e, p, goodbye.first_ms) ? CAUSE_LEFT_OR_REMOVED : CAUSE_LEFT, p, goodbye.first_ms);
     } else if (order.facts > 0) {
         (void)incidents_blame(all, CAUSE_REMOVED, p, order.first_ms);
     }

@@ -177,7 +177,7 @@ void story_sentence(const struct story_record *r, char *out, size_t size)
     } else if (is(r->event, "member-failed")) {
         say_failed(&line, r);
     } else if (is(r->event, "member-leave")) {
-        line_say(&line, is(r->reason, "goodbye")        ? "left: it announced its leave"
+        line_say(&line, is(r->reason, "goodbye")        ? "left: it or a peer announced that"
                         : is(r->reason, "leave-intent") ? "left: it was removed after it had failed"
                                                         : "left: it was declared gone (%s)", r->reason);
     } else if (is(r->event, "member-update")) {

@@ -180,6 +180,24 @@ static void sight_note(struct sightings *s, uint64_t now, const char *name, cons
     }
 }
 
+/* A peer's word that a member has left looks like that member's own goodbye. So a silence before the leave stays on record. */
+static void sight_leave(struct dossier *dossier, uint64_t now, const struct hearsay_cause *cause)
+{
+    bool was_suspected = cause->timer_max_ms > 0;
+    forget_sighting(dossier, SIGHTING_RESTARTED);
+
+    if (cause->reason == HEARSAY_BECAUSE_LEAVE_INTENT) {
+        forget_sighting(count_sighting(dossier, now, SIGHTING_REMOVED), SIGHTING_CYCLED);
+    } else if (cause->reason == HEARSAY_BECAUSE_SAID_GOODBYE || cause->reason == HEARSAY_BECAUSE_SELF) {
+        (void)count_sighting(dossier, now, SIGHTING_GOODBYE);
+        if (!was_suspected) {
+            forget_sighting(dossier, SIGHTING_SILENT);
+        }
+    } else {
+        (void)count_sighting(dossier, now, SIGHTING_SILENT);
+    }
+}
+
 void sightings_on_record(struct sightings *s, uint64_t now, enum hearsay_event_type type, const char *name,
                          const struct hearsay_cause *cause)
 {
@@ -196,7 +214,9 @@ void sightings_on_record(struct sightings *s, uint64_t now, enum hearsay_event_t
         }
         break;
     case HEARSAY_MEMBER_SUSPECT:
-        sightings_add(s, now, SIGHTING_SILENT, name);
+        if (cause->reason != HEARSAY_BECAUSE_SAID_GOODBYE) { /* such a suspicion only waits for a denial */
+            sightings_add(s, now, SIGHTING_SILENT, name);
+        }
         break;
     case HEARSAY_MEMBER_ALIVE:
         forget_sighting(count_sighting(open_dossier(s, name), now, SIGHTING_REFUTED), SIGHTING_SILENT);
@@ -205,12 +225,7 @@ void sightings_on_record(struct sightings *s, uint64_t now, enum hearsay_event_t
         sight_failure(s, now, name, cause);
         break;
     case HEARSAY_MEMBER_LEAVE:
-        forget_sighting(open_dossier(s, name), SIGHTING_RESTARTED);
-        if (cause->reason == HEARSAY_BECAUSE_LEAVE_INTENT) {
-            forget_sighting(count_sighting(open_dossier(s, name), now, SIGHTING_REMOVED), SIGHTING_CYCLED);
-        } else if (cause->reason == HEARSAY_BECAUSE_SAID_GOODBYE || cause->reason == HEARSAY_BECAUSE_SELF) {
-            sightings_add(s, now, SIGHTING_GOODBYE, name);
-        }
+        sight_leave(open_dossier(s, name), now, cause);
         break;
     case HEARSAY_RECORDER_NOTE:
         sight_note(s, now, name, cause);
