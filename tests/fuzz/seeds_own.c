@@ -264,6 +264,7 @@ static void hearings(void)
     seed("documents", -1,
          bytes_of_string("{\"problems\":[],\"facts\":{\"seen\":[[\"started\",\"n1\",30000,30000,1,1,\"\"],"
                          "[\"stalled\",\"n1\",9000,5,4,4000,\"\"]]},\"passive_hosts\":[\"10.0.0.2:7946\"],"
+                         "\"refused_leavers\":[{\"name\":\"n9\",\"address\":\"10.0.0.9:7946\",\"age_ms\":5}],"
                          "\"address_book\":{\"age_ms\":50000,\"missing_count\":1,\"missing\":[[\"n9\",\"10.0.0.9:7946\",50000]]}}"));
 }
 

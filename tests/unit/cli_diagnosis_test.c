@@ -619,16 +619,17 @@ static void two_founders_must_not_be_joined(void **state)
 static void some_notes_deny_that_all_answer(void **state)
 {
     (void)state;
-    static const char *const noted[] = {"slow", "restart-loop", "member-missing"};
+    static const char *const noted[] = {"slow", "member-missing", "restart-loop", "link-flapping", "wrong-key"};
     PICTURE("A");
     for (size_t i = 0; i < sizeof noted / sizeof noted[0]; i++) {
-        json_t *incidents = json_pack("[{s:s}]", "cause", noted[i]);
-        assert_int_equal(diagnosis_misses_somebody(&f, incidents), i > 0);
+        json_t *incidents = json_pack("[{s:s, s:s}]", "cause", noted[i], "severity", i < 2 ? "note" : "warning");
+        const char *headline = diagnosis_headline(&f, incidents);
+        assert_string_equal(headline == NULL ? "" : headline, i == 0 ? "" : noted[i]);
         json_decref(incidents);
     }
 
     findings_observe(&f, FINDING_NOTE, "seed-silent", "nobody answers");
-    assert_true(diagnosis_misses_somebody(&f, NULL));
+    assert_string_equal(diagnosis_headline(&f, NULL), "seed-silent");
     expect_kinds("seed-silent");
 }
 

@@ -61,3 +61,22 @@ void callers_list_passive(const struct agent *agent, struct text *items)
         }
     }
 }
+
+void callers_list_leavers(const struct agent *agent, struct text *items)
+{
+    struct hearsay_member m;
+    size_t room = HEARSAY_PROBLEMS_OF_A_KIND;
+    for (const struct refused_host *host = hosts; host < hosts + HEARSAY_PROBLEMS_OF_A_KIND; host++) {
+        if (!is_current(agent, host)) {
+            continue;
+        }
+
+        for (size_t position = 0; room > 0 && hearsay_next_member(agent->node, &position, &m);) {
+            if (m.status == HEARSAY_LEFT && address_same_host(&m.address, &host->address)) {
+                json_item(items, FIELDS(field_str("name", m.name), field_str("address", ADDRESS_TEXT(&m.address)),
+                                        field_uint("age_ms", agent_ago_ms(agent, m.status_since_us))));
+                room--;
+            }
+        }
+    }
+}

@@ -12,5 +12,7 @@
 void callers_open(struct agent *agent);
 /* Appends the addresses of members from which refused traffic came, but no call,, as items of a JSON list. */
 void callers_list_passive(const struct agent *agent, struct text *items);
+/* Appends the members that have left and whose hosts are refused. State syncs soon omit them, so doctor cannot learn of them there. */
+void callers_list_leavers(const struct agent *agent, struct text *items);
 
 #endif

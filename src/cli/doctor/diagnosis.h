@@ -30,7 +30,7 @@ struct problem_set diagnosis_of_reports(const struct census *c, struct findings 
 struct evidence *diagnosis_of_incidents(const struct census *c, struct findings *f, struct incidents *out);
 /* Returns them as a JSON list, with remedies in the product's own words. */
 json_t *diagnosis_list_incidents(const struct census *c, const struct incidents *incidents);
-/* Is a seed silent, or a member missing or in a restart loop? These can be mere notes. */
-bool diagnosis_misses_somebody(const struct findings *f, const json_t *incidents);
+/* The id of the incident or finding that the first line must name although all findings are notes, or NULL. */
+const char *diagnosis_headline(const struct findings *f, const json_t *incidents);
 
 #endif

@@ -73,8 +73,11 @@ static void print_text(struct census *c, const struct findings *f, const json_t 
     for (size_t i = 0; i < f->count; i++) {
         serious += f->at[i].severity != FINDING_NOTE && f->at[i].incident < 0;
     }
-    if (serious == 0 && seen > 0) {
-        puts(diagnosis_misses_somebody(f, incidents) ? "they agree, but see the notes" : "they agree, and all answer");
+    const char *headline = diagnosis_headline(f, incidents);
+    if (serious == 0 && seen > 0 && headline != NULL) {
+        printf("they agree, but see the notes: %s\n", headline);
+    } else if (serious == 0 && seen > 0) {
+        puts("they agree, and all answer");
     } else {
         printf("%zu finding%s\n", serious, serious == 1 ? "" : "s");
     }

@@ -88,6 +88,21 @@ static void read_failed_watches(struct evidence *e, uint32_t observer, const jso
     }
 }
 
+static void read_refused_leavers(struct evidence *e, const json_t *list, int64_t written_ms)
+{
+    for (size_t i = 0; i < json_array_size(list) && i < FACTS_MAX; i++) {
+        const json_t *one = json_array_get(list, i);
+        const char *name = text_of(json_object_get(one, "name"));
+        uint32_t p = name[0] == '\0' ? NOBODY : evidence_party(e, name);
+
+        if (p != NOBODY && (e->parties[p].status == HEARSAY_NONE || e->parties[p].status == HEARSAY_LEFT)) {
+            evidence_place(e, p, text_of(json_object_get(one, "address")), bytes_of("", 0));
+            e->parties[p].status = HEARSAY_LEFT;
+            e->parties[p].since_ms = written_ms - number_of(json_object_get(one, "age_ms"), AGE_MAX_MS);
+        }
+    }
+}
+
 static void read_passive_host(struct evidence *e, uint32_t observer, const char *address)
 {
     char host[HEARSAY_ADDRESS_TEXT_MAX];
@@ -115,6 +130,7 @@ void evidence_read(struct evidence *e, const char *member, const json_t *documen
         read_address_book(e, observer, json_object_get(document, "address_book"), written_ms);
     }
     read_failed_watches(e, observer, json_object_get(document, "failed_watches"), written_ms);
+    read_refused_leavers(e, json_object_get(document, "refused_leavers"), written_ms);
     read_removals(e, observer, json_object_get(document, "removed"), written_ms);
     e->writes = writes > e->writes ? writes : e->writes;
 }

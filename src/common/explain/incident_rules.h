@@ -73,6 +73,7 @@ void find_missing(struct incidents *all);
 /* incident_paths.c: blames the common ends of the paths that have such facts. */
 void find_bad_paths(struct incidents *all, enum cause cause, uint64_t kinds);
 /* incident_silences.c */
+void find_lost_address(struct incidents *all);
 void find_no_route(struct incidents *all);
 void find_silences(struct incidents *all);
 void find_healed_cuts(struct incidents *all);

@@ -37,10 +37,28 @@ static bool is_asker_alone(const struct evidence *e, uint32_t present)
     return present == 1 && party_is_listed(&e->parties[e->asker]);
 }
 
+/* Without its address the asker reaches nobody, so the absence of the others says nothing about them. */
+void find_lost_address(struct incidents *all)
+{
+    const struct evidence *e = all->evidence;
+    const struct fact *report = tally_of(e, e->asker, FACTS(ADDRESS_LOST), ANY_TIME).newest;
+    if (report == NULL) {
+        return;
+    }
+
+    struct incident *incident = incidents_blame(all, CAUSE_ADDRESS_LOST, e->asker, report->first_ms);
+    incident_quote(e, incident, report);
+    for (uint32_t p = 0; p < e->party_count; p++) {
+        if (party_is_absent(e, p)) {
+            incident_add(incident, p, ROLE_AFFECTED, e->now_ms);
+        }
+    }
+}
+
 void find_no_route(struct incidents *all)
 {
     const struct evidence *e = all->evidence;
-    bool is_alone = is_asker_alone(e, count_present(e));
+    bool is_alone = is_asker_alone(e, count_present(e)) && !incidents_cover(all, FACT_ADDRESS_LOST, NOBODY, e->asker);
     for (uint32_t p = 0; p < e->party_count && is_alone; p++) {
         const struct fact *fault = tally_of(e, p, FACTS(NO_ROUTE), ANY_TIME).newest;
         if (fault != NULL && party_is_absent(e, p)) {

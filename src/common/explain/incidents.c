@@ -197,6 +197,7 @@ static void apply_to_members(struct incidents *all, void (*rule)(struct incident
 const struct incident_rule incident_rules[] = {
     {"evicted", .of_member = rule_evicted},
     {"name-conflict", .of_facts = find_reported, CAUSE_NAME_CONFLICT, FACTS(CONFLICT)},
+    {"address-lost", .of_cluster = find_lost_address},
     {"no-route", .of_cluster = find_no_route},
     {"shared-addresses", .of_cluster = find_shared_addresses},
     {"refusals", .of_cluster = find_refusals},

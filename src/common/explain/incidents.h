@@ -23,6 +23,7 @@ enum cause {
     CAUSE_LEFT,
     CAUSE_LEFT_OR_REMOVED,
     CAUSE_NETWORK_REFUSED,
+    CAUSE_ADDRESS_LOST,
     CAUSE_NO_ROUTE,
     CAUSE_SEND_REFUSED,
     CAUSE_RESTART_LOOP,
@@ -39,6 +40,8 @@ enum cause {
     CAUSE_HOST_SILENT,
     CAUSE_EITHER_SILENT, /* the asker has no third member to compare with */
     CAUSE_MISSING,
+    CAUSE_HOST_HAS_OTHER_KEY, /* that of a missing member */
+    CAUSE_HOST_HAS_OTHER_LABEL,
     CAUSE_UDP_BLOCKED,
     CAUSE_FEW_DESCRIPTORS,
     CAUSE_TCP_BLOCKED,
