@@ -26,7 +26,7 @@ static void check_rings(const struct hearsay_inspection *view)
     rings_add(&rings, view, "10.0.0.2:7946", NOW_S);
     FUZZ_CHECK(rings.count == count && count <= RINGS_INSTANCES_MAX);
 
-    diagnosis_of_rings(&rings, 60, &findings);
+    diagnosis_of_rings(&rings, 0, &findings);
     for (size_t i = 0; i < findings.count; i++) {
         FUZZ_CHECK(text_is_utf8(bytes_of_string(findings.at[i].sentence)) && strpbrk(findings.at[i].sentence, "\033\n") == NULL);
     }

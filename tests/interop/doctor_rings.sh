@@ -56,6 +56,41 @@ expect 0 'they agree' "$net.1"
 cluster 'damaged ruler'
 notes ring-unread '^note +some instances were not checked' "$net.1"
 
+cluster "instance ring w-3 $net.3 100 ACTIVE" "instance distributor w-3 $net.3 100 ACTIVE"
+expect 1 'also unhealthy in the ring collectors/distributor' "$net.1"
+has_line "$work/out" ': 1 finding$' || fail 'one dead pod is several findings'
+cluster "instance ruler w-1 $net.9 3 ACTIVE" "instance ruler w-2 $net.9 3 ACTIVE"
+finds ring-address "^problem +several instances have the address $net.9:9095" "$net.1"
+cluster "instance ring replaced $net.2 10 ACTIVE"
+expect 0 'they agree' "$net.1"
+cluster 'pause 1.1'
+expect 1 'w-1 answers slowly' --timeout 20s "$net.1"
+
+pods() { # PRODUCT AGE AGE [LINE]: as cluster, with names as dskit makes them
+    printf '%s\n' "member $1-1-3c41e6eb $net.1" "member $1-2-3c41e6eb $net.2" "instance ring $1-1 $net.1 $2 ACTIVE" \
+        "instance ring $1-2 $net.2 $3 ACTIVE" "${4:-}" >"$work/cluster"
+}
+
+# Mimir's Helm chart has a heartbeat every two minutes. An instance that hangs is still found.
+for first in 3 100; do
+    pods mimir $first 118
+    expect 0 'they agree' "$net.1"
+done
+pods mimir 3 140
+expect 1 'mimir-2 is unhealthy' "$net.1"
+pods mimir 100 700
+expect 1 'mimir-2 is unhealthy' "$net.1"
+pods tempo 3 70
+expect 1 'tempo-2 is unhealthy' "$net.1"
+! has_line "$work/out" Forget || fail 'a running instance is to be forgotten'
+
+# A pod has restarted, at its old address or at a new one.
+for former in 2 3; do
+    pods tempo 3 3 "former tempo-2-83e67758 $net.$former"
+    notes address-reused '^note +tempo-2-83e67758 has restarted' "$net.1"
+    ! has_line "$work/out" Forget || fail 'a restarted instance is to be forgotten'
+done
+
 python3 "$members" capture >"$work/pcap"
 "$HEARSAY" decode "$work/pcap" >"$work/out" 2>&1 || fail 'decode fails'
 has_line "$work/out" '^ +ping +sequence=7 node="ingester-2"' || fail 'no ping'

@@ -6,6 +6,8 @@
 #       member NAME IP [SECONDS by which its copy of the rings is old]
 #       instance RING NAME IP AGE STATE
 #       damaged RING
+#       former NAME IP    a member that is still listed, but does not answer
+#       pause SECONDS     before it hangs up on a connection without dskit's first byte
 #   dskit_members.py capture       prints a pcap with one packet: a ping, and an update of a ring
 import hashlib
 import socket
@@ -53,7 +55,7 @@ def lines_of(path, word):
 
 
 def answer(path, ip):
-    members = lines_of(path, "member")
+    members = lines_of(path, "member") + lines_of(path, "former")
     lag = sum(int(member[2]) for member in members if member[1] == ip and member[2:])
     rings = {}
     for ring, name, host, age, state in lines_of(path, "instance"):
@@ -67,8 +69,14 @@ def answer(path, ip):
 def serve(path, listener):
     while True:
         with listener.accept()[0] as client:
-            if client.recv(1) == b"\2" and client.recv(4096):
-                client.sendall(answer(path, listener.getsockname()[0]))
+            ip = listener.getsockname()[0]
+            request = client.recv(4096) if client.recv(1) == b"\2" else b""
+            if not request:
+                time.sleep(sum(float(seconds) for (seconds,) in lines_of(path, "pause")))
+            elif request[0] != 0:
+                client.sendall(answer(path, ip))
+            elif any(member[1] == ip and member[0].encode() in request for member in lines_of(path, "member")):  # a ping
+                client.sendall(b"\2" + msgpack(SeqNo=1))
 
 
 def capture():

@@ -392,6 +392,28 @@ static void two_clocks_need_a_third_to_decide(void **state)
     expect_kinds("clock-skew");
 }
 
+static void a_far_site_is_only_a_note(void **state)
+{
+    (void)state;
+    PICTURE("AAA", "AAA", "AAA");
+    struct inspection *far = &c.looks[2].inspection;
+    far->connect_us = far->rtt_least_us = far->rtt_most_us = 80000;
+    far->rtt_sum_us = far->acks * far->rtt_most_us;
+    judge();
+    assert_int_equal(findings_serious(&f), 0);
+    expect_kinds("slow");
+}
+
+static void the_advice_for_lost_servers_needs_no_leader(void **state)
+{
+    (void)state;
+    PICTURE("A");
+    c.observations[0].product = (struct product){.kind = PRODUCT_CONSUL, .servers = 1, .servers_expected = 3};
+    judge();
+    assert_non_null(strstr(f.at[0].next, "list-peers -stale`"));
+    expect_kinds("few-servers");
+}
+
 static void a_late_member_is_slow_and_not_blocked(void **state)
 {
     (void)state;
@@ -658,7 +680,8 @@ static void remedies_have_the_commands_of_the_product(void **state)
     const char *remedy = "Start the agent. Ask `hearsay why n1`. If it is gone, run `hearsay force-leave 'a. --advertise'`.";
     translates(DIALECT_HEARSAY, remedy, remedy);
     translates(PRODUCT_NOMAD, remedy, "Start the agent. If it is gone, run `nomad server force-leave 'a. --advertise'`.");
-    translates(PRODUCT_DSKIT, remedy, "Start the process. If it is gone for good, press Forget on the product's ring page.");
+    translates(PRODUCT_DSKIT, remedy, "Start the process. If it is gone for good, the others forget it by themselves.");
+    translates(PRODUCT_DSKIT, "Open the port, for TCP and UDP.", "Open the port, for TCP.");
     for (enum cause cause = 0; cause < CAUSES; cause++) {
         char *theirs = dialect_translate(PRODUCT_ALERTMANAGER, causes[cause].remedy);
         assert_null(strstr(theirs, "force-leave"));
@@ -736,6 +759,8 @@ int main(void)
         cmocka_unit_test(mixes_of_products_and_lack_of_keys_are_told),
         cmocka_unit_test(one_side_that_remembers_is_no_proof_of_a_partition),
         cmocka_unit_test(two_clocks_need_a_third_to_decide),
+        cmocka_unit_test(a_far_site_is_only_a_note),
+        cmocka_unit_test(the_advice_for_lost_servers_needs_no_leader),
         cmocka_unit_test(a_late_member_is_slow_and_not_blocked),
         cmocka_unit_test(a_saturated_link_is_neither_loss_nor_a_clock),
         cmocka_unit_test(a_slow_majority_is_no_measure),

@@ -141,7 +141,7 @@ static void count_servers(const struct census *c, struct findings *f)
         return;
     }
 
-    const char *peers = best->kind == PRODUCT_CONSUL ? "consul operator raft list-peers" : "nomad operator raft list-peers";
+    const char *peers = best->kind == PRODUCT_CONSUL ? "consul operator raft list-peers -stale" : "nomad operator raft list-peers -stale";
     char next[256];
     if (best->servers < best->servers_expected || best->servers == 0) {
         say_few_servers(c, best, peers, f);

@@ -6,6 +6,12 @@
 #include "cli/doctor/rings.h"
 #include "common/explain/incidents.h"
 
+/* Neither the period of the heartbeats nor their timeout is on the wire. */
+#define TIMEOUT_S 60       /* dskit's default */
+#define FRESH_S 20         /* the default periods are 5 s and 15 s */
+#define LONG_PERIOD_S 135  /* Mimir's Helm chart sets 2 min, and gossip takes some seconds */
+#define LONG_TIMEOUT_S 600 /* that chart's timeout */
+
 enum { LOKI, MIMIR, TEMPO, OWNERS };
 
 /* No field names the product. Each has rings of its own, and instances are usually named after it. */
@@ -19,13 +25,46 @@ static const struct {
 
 struct judge {
     const struct rings *rings;
-    int64_t timeout_s;
-    int64_t offset_s; /* by which this computer's clock seems to be ahead of the instances' */
+    int64_t timeout_s; /* the user's, or 0 */
+    unsigned owner;    /* OWNERS if unknown */
+    json_t *votes;     /* by ring: its running instances with a fresh heartbeat, minus the other running ones */
+    int64_t offset_s;  /* by which this computer's clock seems to be ahead of the instances' */
 };
+
+static bool is_fresh(const struct judge *j, const struct ring_entry *e)
+{
+    return rings_age_s(e) - j->offset_s <= FRESH_S;
+}
+
+/* Fresh heartbeats of most instances show a short period. For Mimir they may also mean that the pods started together. */
+static int64_t timeout_of(const struct judge *j, const struct ring_entry *e)
+{
+    if (j->timeout_s > 0) {
+        return j->timeout_s;
+    }
+    if (j->owner == LOKI || !rings_is_running(j->rings, e)) {
+        return TIMEOUT_S;
+    }
+    if (json_integer_value(json_object_get(j->votes, e->ring)) < 0) {
+        return LONG_TIMEOUT_S;
+    }
+    return j->owner == MIMIR ? LONG_PERIOD_S : TIMEOUT_S;
+}
+
+static void count_votes(struct judge *j)
+{
+    for (size_t i = 0; i < j->rings->count; i++) {
+        const struct ring_entry *e = &j->rings->at[i];
+        if (e->instance.state != DSKIT_LEFT && rings_is_running(j->rings, e)) {
+            json_int_t votes = json_integer_value(json_object_get(j->votes, e->ring));
+            json_object_set_new_nocheck(j->votes, e->ring, json_integer(votes + (is_fresh(j, e) ? 1 : -1)));
+        }
+    }
+}
 
 static bool is_stale(const struct judge *j, const struct ring_entry *e)
 {
-    return e->instance.state != DSKIT_LEFT && rings_age_s(e) - j->offset_s > j->timeout_s;
+    return e->instance.state != DSKIT_LEFT && rings_age_s(e) - j->offset_s > timeout_of(j, e);
 }
 
 static bool is_live(const struct judge *j, const struct ring_entry *e)
@@ -52,8 +91,10 @@ static void find_offset(struct judge *j, struct findings *f)
         }
     }
 
+    int64_t timeout_s = j->timeout_s > 0 ? j->timeout_s : TIMEOUT_S;
+    int64_t period_s = j->timeout_s > 0 || j->owner == LOKI ? timeout_s : LONG_PERIOD_S;
     bool has_members = least_s != INT64_MAX;
-    bool are_old = has_members && newest_s > j->timeout_s, are_ahead = has_members && most_s < -j->timeout_s;
+    bool are_old = has_members && newest_s > period_s, are_ahead = has_members && most_s < -timeout_s;
     if (are_old || are_ahead) {
         j->offset_s = are_old ? least_s : most_s;
         findings_add(f, are_old ? FINDING_WARNING : FINDING_NOTE, "ring-clock",
@@ -64,15 +105,25 @@ static void find_offset(struct judge *j, struct findings *f)
     }
 }
 
-static void say_unhealthy(const struct judge *j, const struct ring_entry *e, struct findings *f)
+static const char *remedy_for(const struct rings *rings, const struct ring_entry *e)
 {
+    static const char hangs[] =
+        "Its process runs, so keep it in the ring. Read its log, and compare its clock with the others'. Restart it if it hangs.";
     static const char runs[] = "Read the instance's log, and compare its clock with the others'. Restart it if it hangs. If the member at "
                                "that address is another pod, the instance is gone: press Forget on the product's ring page.";
     static const char gone[] = "Start the instance again; if it runs, check that it has joined and can reach the others. If it is gone for "
                                "good, press Forget on the product's ring page.";
+    if (rings_has_own_member(rings, e)) {
+        return hangs;
+    }
+    return rings_is_running(rings, e) ? runs : gone;
+}
+
+static void say_unhealthy(const struct judge *j, const struct ring_entry *e, struct findings *f)
+{
     const struct dskit_instance *instance = &e->instance;
     const char *member = rings_member(j->rings, e);
-    struct finding *one = findings_add(f, FINDING_PROBLEM, "ring-unhealthy", member != NULL ? runs : gone,
+    struct finding *one = findings_add(f, FINDING_PROBLEM, "ring-unhealthy", remedy_for(j->rings, e),
                                        "%s is unhealthy in the ring %s: its last heartbeat was %s ago", instance->name, e->ring,
                                        SPAN_WORDS((rings_age_s(e) - j->offset_s) * 1000));
 
@@ -86,6 +137,30 @@ static void say_unhealthy(const struct judge *j, const struct ring_entry *e, str
     } else {
         finding_show(one, "no living member has that IP address");
     }
+    if (j->timeout_s == 0) {
+        finding_show(one, "this assumes a timeout of %lld s; give the product's own with --heartbeat-timeout", (long long)timeout_of(j, e));
+    }
+}
+
+/* A pod is in several rings, and gets one finding. */
+static void say_all_unhealthy(const struct judge *j, struct findings *f)
+{
+    json_t *findings = must(json_object()); /* their indexes, by instance */
+    for (size_t i = 0; i < j->rings->count; i++) {
+        const struct ring_entry *e = &j->rings->at[i];
+        if (!is_stale(j, e)) {
+            continue;
+        }
+
+        const json_t *index = json_object_get(findings, e->instance.name);
+        if (index == NULL) {
+            json_object_set_new_nocheck(findings, e->instance.name, json_integer((json_int_t)f->count));
+            say_unhealthy(j, e, f);
+        } else {
+            finding_show(&f->at[json_integer_value(index)], "it is also unhealthy in the ring %s", e->ring);
+        }
+    }
+    json_decref(findings);
 }
 
 /* The instance is well, but its heartbeats do not reach every member. Each such member gets one line. */
@@ -96,7 +171,7 @@ static void say_stale_copies(const struct judge *j, struct findings *f)
     for (size_t i = 0; i < j->rings->count; i++) {
         const struct ring_entry *e = &j->rings->at[i];
         int64_t behind_s = e->instance.heartbeat_s - e->oldest_s;
-        if (!is_live(j, e) || behind_s <= j->timeout_s || json_object_get(named, e->oldest_at) != NULL) {
+        if (!is_live(j, e) || behind_s <= timeout_of(j, e) || json_object_get(named, e->oldest_at) != NULL) {
             continue;
         }
 
@@ -111,6 +186,46 @@ static void say_stale_copies(const struct judge *j, struct findings *f)
         json_object_set_new_nocheck(named, e->oldest_at, json_true());
     }
     json_decref(named);
+}
+
+/* ---- addresses ---- */
+
+/* A dead pod's address may have gone to its successor. Tempo's compactors take no requests, and have port 0. */
+static bool takes_requests(const struct judge *j, const struct ring_entry *e)
+{
+    const char *port = strrchr(e->instance.address, ':');
+    bool is_replaced = rings_member(j->rings, e) != NULL && !rings_is_running(j->rings, e);
+    bool is_there = rings_has_own_member(j->rings, e) || (is_fresh(j, e) && !is_replaced);
+    return is_live(j, e) && is_there && port != NULL && strcmp(port, ":0") != 0;
+}
+
+static void say_shared_addresses(const struct judge *j, struct findings *f)
+{
+    json_t *holders = must(json_object()); /* by ring and address: the name of the first instance */
+    struct finding *one = NULL;
+    for (size_t i = 0; i < j->rings->count; i++) {
+        const struct ring_entry *e = &j->rings->at[i];
+        if (!takes_requests(j, e)) {
+            continue;
+        }
+
+        char key[2 * DSKIT_TEXT];
+        snprintf(key, sizeof key, "%s\n%s", e->ring, e->instance.address);
+        const char *holder = json_string_value(json_object_get(holders, key));
+        if (holder == NULL) {
+            json_object_set_new_nocheck(holders, key, json_string_nocheck(e->instance.name));
+            continue;
+        }
+
+        if (one == NULL) {
+            one = findings_add(
+                f, FINDING_PROBLEM, "ring-address",
+                "Give each instance an address at which the others reach it (instance_addr or instance_interface_names), and restart it.",
+                "several instances have the address %s, so copies that are meant for different hosts go to one", e->instance.address);
+        }
+        finding_show(one, "%s and %s have %s in the ring %s", holder, e->instance.name, e->instance.address, e->ring);
+    }
+    json_decref(holders);
 }
 
 /* ---- merged products ---- */
@@ -141,6 +256,18 @@ static unsigned owner_of_name(const char *name)
             found = owner;
         }
         word += length;
+    }
+    return found;
+}
+
+/* Among merged products Mimir counts, because it needs the most patience. */
+static unsigned owner_of_all(const struct rings *rings)
+{
+    unsigned found = OWNERS;
+    for (size_t i = 0; i < rings->count && found != MIMIR; i++) {
+        unsigned owner = owner_of_ring(rings->at[i].ring);
+        owner = owner == OWNERS ? owner_of_name(rings->at[i].instance.name) : owner;
+        found = owner == OWNERS ? found : owner;
     }
     return found;
 }
@@ -182,16 +309,15 @@ static void say_merged(const struct judge *j, struct findings *f)
 
 void diagnosis_of_rings(const struct rings *rings, int64_t timeout_s, struct findings *f)
 {
-    struct judge j = {rings, timeout_s, 0};
+    struct judge j = {.rings = rings, .timeout_s = timeout_s, .owner = owner_of_all(rings), .votes = must(json_object())};
     find_offset(&j, f);
-    say_merged(&j, f);
+    count_votes(&j);
 
-    for (size_t i = 0; i < rings->count; i++) {
-        if (is_stale(&j, &rings->at[i])) {
-            say_unhealthy(&j, &rings->at[i], f);
-        }
-    }
+    say_merged(&j, f);
+    say_shared_addresses(&j, f);
+    say_all_unhealthy(&j, f);
     say_stale_copies(&j, f);
+    json_decref(j.votes);
 
     if (rings->is_partial) {
         findings_add(f, FINDING_NOTE, "ring-unread", "Look at the product's ring page.",

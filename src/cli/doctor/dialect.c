@@ -11,6 +11,11 @@
 #define PLAIN (OF(MEMBERLIST) | OF(ALERTMANAGER) | OF(DSKIT))
 #define ALL (SERFS | PLAIN)
 
+/* Members with and without the label would refuse each other during a plain rollout. */
+#define DSKIT_LABEL                                                                                                                        \
+    "its own label (first roll out memberlist.cluster_label_verification_disabled, then memberlist.cluster_label, and then switch "        \
+    "verification on again)"
+
 enum reach { WORDS, SENTENCE };
 
 /* The first row that fits counts. */
@@ -23,7 +28,6 @@ static const struct phrase {
     {"`hearsay force-leave", OF(SERF), WORDS, "`serf force-leave"},
     {"`hearsay force-leave", OF(CONSUL), WORDS, "`consul force-leave"},
     {"`hearsay force-leave", OF(NOMAD), WORDS, "`nomad server force-leave"},
-    {"`hearsay force-leave", OF(DSKIT), SENTENCE, "If it is gone for good, press Forget on the product's ring page."},
     {"`hearsay force-leave", PLAIN, SENTENCE, "If it is gone for good, the others forget it by themselves."},
 
     {"`hearsay members", OF(SERF), WORDS, "`serf members"},
@@ -63,7 +67,10 @@ static const struct phrase {
 
     {"its own label", SERFS, WORDS, "its own gossip key"},
     {"its own label", OF(ALERTMANAGER), WORDS, "its own label (--cluster.label)"},
-    {"its own label", OF(DSKIT), WORDS, "its own label (memberlist.cluster_label)"},
+    {"its own label, and restart its members", OF(DSKIT), WORDS, DSKIT_LABEL},
+    {"its own label", OF(DSKIT), WORDS, DSKIT_LABEL},
+
+    {"TCP and UDP", OF(DSKIT), WORDS, "TCP"},
 
     {"the agent", PLAIN, WORDS, "the process"},
     {"agents", PLAIN, WORDS, "members"},

@@ -59,10 +59,10 @@ static void print_text(struct census *c, const struct findings *f, const json_t 
 {
     uint32_t seen = census_views(c), members = 0, places = 0;
     for (uint32_t s = 0; s < c->subject_count; s++) {
-        members += !c->subjects[s].has_left;
+        members += !c->subjects[s].has_left && c->subjects[s].successor == NULL;
     }
     for (uint32_t i = 0; i < c->look_count; i++) {
-        places += !c->observations[i].is_advertised;
+        places += !c->observations[i].is_advertised && !census_is_former_place(c, i);
     }
     printf("%u of %u members reported their view%s in %.2f s: ", seen, members > places ? members : places,
            c->look_count > c->view_count ? ", the others were pinged," : "", (double)c->took_us / 1e6);
@@ -147,8 +147,8 @@ static int judge(struct census *c, bool is_last)
     bool is_split = diagnosis_of_cluster(c, &f);
     diagnosis_of_addresses(c, &f);
     diagnosis_of_seeds(c, &f);
-    diagnosis_of_rings(&c->rings, look_heartbeat_timeout_s(), &f);
     diagnosis_of_reach(c, &f);
+    diagnosis_of_rings(&c->rings, look_heartbeat_timeout_s(), &f);
     diagnosis_of_views(c, is_split, &f);
     struct problem_set reports = diagnosis_of_reports(c, &f);
     int answer = DOCTOR_AGAIN;

@@ -139,3 +139,11 @@ bool dskit_read_ring(struct hearsay_bytes value, void (*take)(void *context, con
     buffer_deinit(&plain);
     return is_read;
 }
+
+struct hearsay_bytes dskit_host_name(const char *member)
+{
+    enum { SUFFIX_DIGITS = 8 };
+    const char *dash = strrchr(member, '-');
+    bool has_suffix = dash != NULL && strlen(dash + 1) == SUFFIX_DIGITS && strspn(dash + 1, "0123456789abcdef") == SUFFIX_DIGITS;
+    return has_suffix ? bytes_of(member, (size_t)(dash - member)) : bytes_of_string(member);
+}

@@ -36,5 +36,7 @@ bool dskit_is_ring(const struct dskit_pair *pair);
 bool dskit_read_ring(struct hearsay_bytes value, void (*take)(void *context, const struct dskit_instance *instance), void *context);
 /* "ACTIVE", as on the products' ring pages. */
 const char *dskit_state_text(enum dskit_state state);
+/* A member's name without the random suffix that dskit adds at each start. By default its ring instances have this name. */
+struct hearsay_bytes dskit_host_name(const char *member);
 
 #endif

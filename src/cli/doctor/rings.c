@@ -65,6 +65,11 @@ static void add_hosts(struct rings *rings, const struct hearsay_inspection *view
             plain_into(name, sizeof name, bytes_of_string(m.name));
             plain_tame(name);
             json_object_set_new_nocheck(rings->by_host, host, json_string_nocheck(name));
+
+            name[dskit_host_name(name).size] = '\0';
+            if (json_object_size(rings->pods) < RINGS_HOSTS_MAX) {
+                json_object_set_new_nocheck(rings->pods, name, json_true());
+            }
         }
     }
 }
@@ -76,6 +81,7 @@ void rings_add(struct rings *rings, const struct hearsay_inspection *view, const
     struct dskit_pair pair;
     if (rings->by_name == NULL) {
         rings->by_name = must(json_object());
+        rings->pods = must(json_object());
         rings->by_host = must(json_object());
     }
 
@@ -96,6 +102,7 @@ void rings_free(struct rings *rings)
     free(rings->at);
     json_decref(rings->by_name);
     json_decref(rings->by_host);
+    json_decref(rings->pods);
 }
 
 const char *rings_member(const struct rings *rings, const struct ring_entry *entry)
@@ -106,6 +113,26 @@ const char *rings_member(const struct rings *rings, const struct ring_entry *ent
         return NULL;
     }
     return json_string_value(json_object_get(rings->by_host, host));
+}
+
+bool rings_has_own_member(const struct rings *rings, const struct ring_entry *entry)
+{
+    return json_object_get(rings->pods, entry->instance.name) != NULL;
+}
+
+bool rings_is_running(const struct rings *rings, const struct ring_entry *entry)
+{
+    const char *member = rings_member(rings, entry);
+    if (rings_has_own_member(rings, entry)) {
+        return true;
+    }
+    if (member == NULL) {
+        return false;
+    }
+
+    char key[2 * DSKIT_TEXT];
+    snprintf(key, sizeof key, "%s\n%.*s", entry->ring, (int)dskit_host_name(member).size, member);
+    return json_object_get(rings->by_name, key) == NULL;
 }
 
 void rings_print(const struct rings *rings)

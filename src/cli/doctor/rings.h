@@ -29,6 +29,7 @@ struct rings {
     size_t count, capacity;
     json_t *by_name; /* ring and name of an instance: its index */
     json_t *by_host; /* an IP address: the name of a living member there */
+    json_t *pods;    /* the host names of living members, as keys */
     bool is_partial; /* a ring was damaged, or beyond the limits */
 };
 
@@ -37,6 +38,10 @@ void rings_add(struct rings *rings, const struct hearsay_inspection *view, const
 void rings_free(struct rings *rings);
 /* The name of a living member with this instance's IP address, or NULL. */
 const char *rings_member(const struct rings *rings, const struct ring_entry *entry);
+/* Is a living member named after this instance? */
+bool rings_has_own_member(const struct rings *rings, const struct ring_entry *entry);
+/* The same, or a living member has its IP address and is not named after another instance of its ring. */
+bool rings_is_running(const struct rings *rings, const struct ring_entry *entry);
 /* The age of its heartbeat by this computer's clock; negative if it lies ahead. */
 static inline int64_t rings_age_s(const struct ring_entry *entry)
 {
@@ -48,7 +53,8 @@ void rings_print(const struct rings *rings);
 /* Appends them as items of a JSON list. */
 void rings_json(const struct rings *rings, struct text *items);
 
-/* Finds unhealthy instances, members whose copies are stale, and merged products. */
+/* Finds unhealthy instances, shared addresses, members whose copies are stale, and merged products. With timeout_s 0, it estimates
+ * the timeout of each instance. */
 void diagnosis_of_rings(const struct rings *rings, int64_t timeout_s, struct findings *f);
 
 #endif
