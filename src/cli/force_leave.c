@@ -3,12 +3,18 @@
  * hearsay force-leave: declares a failed member gone for good.
  */
 #include "cli/client.h"
+#include "cli/clock.h"
 #include "cli/command.h"
+#include "cli/problem_text.h"
 #include "cli/query.h"
 #include "cli/roster.h"
 #include "common/rpc/fields.h"
 
+#include <poll.h>
 #include <string.h>
+
+#define LOOK_EVERY_MS 50
+#define DIAGNOSIS_WAIT_MS 3000
 
 static bool prune, is_strict;
 
@@ -33,6 +39,48 @@ static bool is_answering(const char *name)
     return has_answered;
 }
 
+/* NULL if the agent keeps no list of problems. */
+static json_t *ask_for_diagnosis(struct client *client)
+{
+    struct hearsay_bytes object, content = {NULL, 0};
+    bool is_read = client_ask_fields(client, "problems", FIELDS(field_bool("Fresh", false), field_bool("Notes", true))) &&
+                   client_next(client, &object, true) && ANSWER_READ(object, INTO("Content", &content));
+    return is_read ? json_loadb((const char *)content.data, content.size, JSON_ALLOW_NUL, NULL) : NULL;
+}
+
+static bool names_as_missing(const json_t *incidents, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(incidents); i++) {
+        const json_t *incident = json_array_get(incidents, i), *members = json_object_get(incident, "members");
+        bool is_about_missing = strcmp(PROBLEM_FIELD(incident, "cause"), "member-missing") == 0;
+        for (size_t m = 0; is_about_missing && m < json_array_size(members); m++) {
+            if (bytes_equal(bytes_of_string(json_string_value(json_array_get(members, m))), bytes_of_string(name))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* A member that has not come back after a cold start is in no member list. Only the diagnosis knows it. */
+static bool is_missing(const char *name)
+{
+    struct client client = {.rpc.fd = -1};
+    uint64_t until_us = clock_now_us() + DIAGNOSIS_WAIT_MS * UINT64_C(1000);
+    bool is_named = false, is_asking = client_reopen(&client, DIAGNOSIS_WAIT_MS);
+
+    while (is_asking) {
+        json_t *diagnosis = ask_for_diagnosis(&client);
+        is_named = names_as_missing(json_object_get(diagnosis, "incidents"), name);
+        is_asking = !is_named && json_is_true(json_object_get(diagnosis, "asking")) && clock_now_us() < until_us;
+        json_decref(diagnosis);
+        (void)poll(NULL, 0, is_asking ? LOOK_EVERY_MS : 0);
+    }
+
+    client_close(&client);
+    return is_named;
+}
+
 /* Agents accept any name, as Serf's do. False after saying why not. */
 static bool may_remove(struct client *client, const char *name)
 {
@@ -40,12 +88,12 @@ static bool may_remove(struct client *client, const char *name)
     if (!roster_ask_status(client, name, status)) {
         return false;
     }
-    bool is_known = status[0] != '\0', is_alive = strcmp(status, "alive") == 0;
+    bool is_known = status[0] != '\0' || is_missing(name), is_alive = strcmp(status, "alive") == 0;
     if (is_strict && !is_known) {
         return COMMAND_FAIL_FALSE("no member is called %s", name);
     }
     if (!is_known) { /* the exit code stays Serf's */
-        (void)command_fail("this agent knows no member called %s; unless `hearsay status` misses it, take a name from `hearsay members`", name);
+        (void)command_fail("this agent knows no member called %s; `hearsay members` lists the names", name);
     }
     if (is_alive && is_answering(name)) {
         return COMMAND_FAIL_FALSE("%s is alive and would come back at once; use `hearsay evict`, or run `hearsay leave` on its host", name);

@@ -55,8 +55,10 @@ static bool nobody_is_failed(struct client *client)
     }
     roster_free(&roster);
     if (failed > 0) {
-        command_fail("%zu failed member%s only the old key, so it was not removed; all others use the new key. Run this again when no member"
-                     " is failed (see force-leave), or use --ignore-failed", failed, failed == 1 ? " has" : "s have");
+        command_fail("%zu failed member%s only the old key, so it was not removed; all others use the new key. A failed member needs the"
+                     " new key before it can return: put it into that member's key file or keyring file, and restart it; `hearsay keys list`"
+                     " shows the keys. If it is gone for good, run `hearsay force-leave NAME`. Then run this command again, or use"
+                     " --ignore-failed to remove the old key now", failed, failed == 1 ? " has" : "s have");
     }
     return failed == 0;
 }
