@@ -137,7 +137,7 @@ static void print_text(struct spread *s)
     localtime_r(&seconds, &clock);
     strftime(when, sizeof when, "%H:%M:%S", &clock);
     printf("%s (clock %llu), %s%s at %s.%03u\n\n", s->name, (unsigned long long)s->ltime,
-           origin != NULL ? "sent by " : "whose sender did not answer, first received", origin != NULL ? origin : "", when,
+           origin != NULL ? "sent by " : "whose sender is unknown, first received", origin != NULL ? origin : "", when,
            (unsigned)(s->began_ms % 1000));
     if (s->count > 0) {
         print_nodes(s);
@@ -151,8 +151,14 @@ static void print_text(struct spread *s)
     if (s->all_us >= 0) {
         printf(", all after %.1f ms", ms(s->all_us));
     }
-    printf(", over at most %llu hop%s.\n", (unsigned long long)s->hops, s->hops == 1 ? "" : "s");
-    printf("Each node reported how long ago it received the event; ");
+    bool are_hops_known = s->hops > 0;
+    for (size_t i = 0; i < s->count; i++) {
+        are_hops_known &= s->nodes[i].hops >= 0;
+    }
+    if (are_hops_known) {
+        printf(", over at most %llu hop%s", (unsigned long long)s->hops, s->hops == 1 ? "" : "s");
+    }
+    printf(".\nEach node reported how long ago it received the event; ");
     if (s->moved_us == 0) {
         printf("all times fit the order.\n");
     } else {

@@ -89,7 +89,7 @@ void view_store(struct agent *agent, struct listing *rows, struct text *out)
     enum face face = FACE_OF(rows);
     struct hearsay_member member;
     struct hearsay_store_peer peer;
-    struct text figures = {0};
+    struct text figures = {0}, failed = {0};
     json_t *ends = must(json_object()); /* by name: the position behind each peer */
     for (size_t position = 0; hearsay_next_store_peer(agent->node, &position, &peer);) {
         json_object_set_new_nocheck(ends, peer.name, json_integer((json_int_t)position));
@@ -99,10 +99,15 @@ void view_store(struct agent *agent, struct listing *rows, struct text *out)
         if (!member.is_self && (face == FACE_RPC || end > 0)) {
             listing_mark(rows, member.name, &(size_t){end - 1}, sizeof end);
         }
+        if (face != FACE_RPC && member.status == HEARSAY_FAILED && (member.abilities & HEARSAY_CAN_STORE) != 0) {
+            json_item_str(&failed, member.name);
+        }
     }
     view_store_figures(agent, face, &figures);
     listing_open(rows, write_members, out,
-                 FIELDS(field_encoded("store", text_bytes(&figures)), LISTING_ROWS(rows, NAMED("members", "peers"))));
+                 FIELDS(field_encoded("store", text_bytes(&figures)), FIELD_IF(failed.size > 0, field_list("failed_peers", &failed)),
+                        LISTING_ROWS(rows, NAMED("members", "peers"))));
     text_deinit(&figures);
+    text_deinit(&failed);
     json_decref(ends);
 }

@@ -81,5 +81,13 @@ health() {
 }
 within "everybody's health" health 'all("health" in n for n in d) and len(d) == 6'
 within "s6 tells of its pause" health '"health" in by["s6"] and by["s6"]["health"]["pauses"] > 0 and by["s6"]["health"]["paused_ms"] > 1000'
+
+# Without the sender's record, nobody knows the number of hops.
+"$HEARSAY" leave --rpc-addr "$net.2:7373" >/dev/null || fail leave
+lacks_sender() {
+    "$HEARSAY" spread --rpc-addr "$net.1:7373" deploy >"$work/out" && grep -q 'sender is unknown' "$work/out"
+}
+within "the sender is gone" lacks_sender
+grep -q 'at most' "$work/out" && fail "invented hops: $(cat "$work/out")"
 grep -q 'hearsay-spread\|hearsay-vitals' "$work"/*.log && fail "what agents ask each other leaves traces in the log"
 exit 0

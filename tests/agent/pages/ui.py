@@ -120,6 +120,9 @@ def failure(tab: Tab, n1: Agent, n3: Agent) -> None:
     tab.shows("#instances", "all 2 node failed 1 critical 1")
     tab.shows("[data-event=member-failed] .diagnosis", "n3")
     assert tab.text("[data-event=member-failed] .diagnosis")[:30] in " ".join(n1.call("why", "n3").stdout.split())
+    ages: set[str] = set()  # the page asks only a few times
+    within("the age grows", lambda: ages.update(re.findall(r"\d+ s ago", tab.text("[data-event=member-failed] .diagnosis"))) or len(ages) > 3)
+    assert "n3" in n1.get("/v1/store")["failed_peers"]
     shapes = tab.each("#service-names td:nth-child(2) .status", "getComputedStyle(e, '::before').clipPath")
     assert len(set(shapes)) == 3, "states differ by more than their colour"
     tab.click("#tab-members")
@@ -129,8 +132,10 @@ def failure(tab: Tab, n1: Agent, n3: Agent) -> None:
         troubles.set("far", { cause: "partition" });
         window.storeStatus = inShort({}, []).status;
         troubles.delete("far");
+        window.withFailedReplica = inShort({}, [], ["gone"]);
     })""")
     within("the store is not green in a partition from unknown replicas", lambda: tab.js("window.storeStatus ?? ''") == "suspect")
+    assert tab.js("`${withFailedReplica.equal} of ${withFailedReplica.up} ${withFailedReplica.status}`") == "0 of 1 suspect"
 
 
 def screens(tab: Tab) -> None:

@@ -159,7 +159,7 @@ function refreshStore(s) {
     showStore({ store: null, peers: [] });
     return;
   }
-  const { up, equal, status } = inShort(state.store.store, state.store.peers);
+  const { up, equal, status } = inShort(state.store.store, state.store.peers, state.store.failed_peers);
   at("tile-store").textContent = up === 0 ? "alone" : `${equal + 1} of ${up + 1}`; // this node is a replica too
   at("tile-store").className = `value ${status}`;
   at("tile-root").textContent = `${up === 0 ? "" : "replicas agree on "}${short(s.store.entries)} ${s.store.entries === 1 ? "entry" : "entries"}`;

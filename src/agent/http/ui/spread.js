@@ -111,7 +111,7 @@ function words(s) {
   const doubt = s.all_ms !== null && s.all_ms <= s.moved_ms ? ` The times may be wrong by ${milliseconds(s.moved_ms)}.` : "";
   if (s.half_ms !== null) parts.push(`half after ${milliseconds(s.half_ms)}`);
   if (s.all_ms !== null) parts.push(`all after ${milliseconds(s.all_ms)}`);
-  if (s.hops > 0) parts.push(`over at most ${s.hops} ${s.hops === 1 ? "hop" : "hops"}`);
+  if (s.hops > 0 && s.nodes.every((node) => node.hops !== null)) parts.push(`over at most ${s.hops} ${s.hops === 1 ? "hop" : "hops"}`);
   return `${parts.join(", ")}.${doubt}${silent > 0 ? ` ${silent} of ${s.members} did not answer.` : ""}`;
 }
 
@@ -124,7 +124,7 @@ function showSpread() {
   width = room;
   at("spread-word").textContent = words(s);
   at("spread-word").className = `verdict ${s.heard === s.members ? "alive" : "suspect"}`;
-  at("spread-note").textContent = `${s.origin === null ? "The sender did not answer, so times count from the first node that received it" : `Sent by ${s.origin}`} at ${clock(s.began_ms)}. `
+  at("spread-note").textContent = `${s.origin === null ? "The sender is unknown, so times count from the first node that received it" : `Sent by ${s.origin}`} at ${clock(s.began_ms)}. `
     + `Each node reported how long ago it received the event, so clocks do not matter${s.moved_ms > 0 ? `. Some times were adjusted by up to ${milliseconds(s.moved_ms)} to fit the order.` : "."}`;
   showPicture(s);
   at("spread-nodes").replaceChildren(...s.nodes.filter((node) => isFound(node.name)).slice(0, 1000).map((node) => {

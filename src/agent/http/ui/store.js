@@ -22,17 +22,18 @@ export function agreement(peer, store) {
     : behind <= FRESH_S ? ["alive", `equal ${age(peer.equal_epoch * 1000)} ago`] : ["suspect", `last equal ${age(peer.equal_epoch * 1000)} ago`];
 }
 
-export function inShort(store, peers) {
-  const found = peers.filter((p) => p.up || isBehind(p.name)).map((p) => agreement(p, store)[0]), equal = found.filter((one) => one === "alive").length;
+export function inShort(store, peers, failed = []) {
+  const down = new Set(failed), others = peers.filter((p) => !down.has(p.name) && (p.up || isBehind(p.name)));
+  const found = [...others.map((p) => agreement(p, store)[0]), ...failed.map(() => "suspect")], equal = found.filter((one) => one === "alive").length;
   return { up: found.length, equal, status: isApart() || found.includes("suspect") ? "suspect" : equal === found.length ? "alive" : "" }; // "": some are not compared yet
 }
 
-export function showStore({ store, peers }) {
+export function showStore({ store, peers, failed_peers }) {
   loaded("store");
   at("store-off").hidden = store !== null;
   at("store-on").hidden = store === null;
   if (store === null) return;
-  const { up, equal, status } = inShort(store, peers);
+  const { up, equal, status } = inShort(store, peers, failed_peers);
   const word = up === 0 ? "No other member has the store." : equal < up ? `${equal} of ${up} other replicas have the same entries.`
     : up === 1 ? "The other replica has the same entries." : up === 2 ? "Both other replicas have the same entries." : `All ${up} other replicas have the same entries.`;
   at("store-word").textContent = isApart() ? `${word} Replicas beyond the partition miss new writes.` : word;
