@@ -21,8 +21,8 @@ odd=$({ in_source | sort -u && in_table; } | sort | uniq -c | awk '$1 != 2 { pri
 }
 
 grep -oE '\{"[a-z-]+",' src/common/explain/causes.c | tr -d '{",' | while read -r cause; do
-    sed -n '/^## Causes/,/^##/p' doc/diagnosis.md | cut -d '|' -f 2 | grep -qF "\`$cause\`" || {
-        echo "the table of causes in doc/diagnosis.md lacks $cause"
+    sed -n '/^## Causes/,/^##/p' doc/problems.md | cut -d '|' -f 2 | grep -qF "\`$cause\`" || {
+        echo "the table of causes in doc/problems.md lacks $cause"
         exit 1
     }
 done

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Turns evidence into incidents. `status`, `doctor`, `why`, `top` and the page all show this result. An incident absorbs the symptoms that
- * it explains; what has no proof stays a symptom. The rules have no clock, socket or JSON. doc/diagnosis.md lists the causes, and
+ * it explains; what has no proof stays a symptom. The rules have no clock, socket or JSON. doc/problems.md lists the causes, and
  * tests/sim/incidents_test.c scores them.
  */
 #ifndef HEARSAY_EXPLAIN_INCIDENTS_H
