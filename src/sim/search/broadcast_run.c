@@ -104,28 +104,27 @@ static void expect_meeting(struct broadcast_run *run)
     }
 }
 
+static bool has_stormed(const struct broadcast_run *run)
+{
+    return run->all_deliveries > DELIVERIES_MOST * run->sent * run->cluster->count;
+}
+
 static void expect_idle(struct broadcast_run *run, uint64_t idle_bytes)
 {
     uint64_t bytes = 0;
     bool is_idle = false;
-    for (unsigned i = 0; i < PATIENCE_US / WINDOW_US && !is_idle; i++) {
+    for (unsigned i = 0; i < PATIENCE_US / WINDOW_US && !is_idle && !has_stormed(run); i++) {
         bytes = measure_window(run);
         is_idle = run->deliveries == 0 && bytes <= IDLE_FACTOR * idle_bytes;
     }
 
-    if (checkers_breaks(run->checkers, PROMISE_BROADCASTS_END, is_idle)) {
+    if (has_stormed(run)) { /* even if the storm has ended by chance */
+        checkers_blame(run->checkers, "%s: %llu were delivered %llu times among %u members", promise_text(PROMISE_BROADCASTS_END),
+                       (unsigned long long)run->sent, (unsigned long long)run->all_deliveries, run->cluster->count);
+    } else if (checkers_breaks(run->checkers, PROMISE_BROADCASTS_END, is_idle)) {
         checkers_blame(run->checkers, "%s: a minute still has %llu deliveries, and %llu bytes instead of %llu",
                        promise_text(PROMISE_BROADCASTS_END), (unsigned long long)run->deliveries, (unsigned long long)bytes,
                        (unsigned long long)idle_bytes);
-    }
-}
-
-/* A storm may also end by chance. */
-static void expect_few_duplicates(struct broadcast_run *run)
-{
-    if (checkers_breaks(run->checkers, PROMISE_BROADCASTS_END, run->all_deliveries <= DELIVERIES_MOST * run->sent * run->cluster->count)) {
-        checkers_blame(run->checkers, "%s: %llu were delivered %llu times among %u members", promise_text(PROMISE_BROADCASTS_END),
-                       (unsigned long long)run->sent, (unsigned long long)run->all_deliveries, run->cluster->count);
     }
 }
 
@@ -165,8 +164,9 @@ static void live(struct broadcast_run *run, const struct search_draft *draft, si
 
     expect_meeting(run);
     expect_idle(run, idle_bytes);
-    expect_few_duplicates(run);
-    expect_repeat(run);
+    if (!has_stormed(run)) {
+        expect_repeat(run);
+    }
     faults_destroy(faults);
 }
 
