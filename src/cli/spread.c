@@ -151,12 +151,13 @@ static void print_text(struct spread *s)
     if (s->all_us >= 0) {
         printf(", all after %.1f ms", ms(s->all_us));
     }
-    bool are_hops_known = s->hops > 0;
+    bool are_hops_known = true;
     for (size_t i = 0; i < s->count; i++) {
         are_hops_known &= s->nodes[i].hops >= 0;
     }
-    if (are_hops_known) {
-        printf(", over at most %llu hop%s", (unsigned long long)s->hops, s->hops == 1 ? "" : "s");
+    if (s->hops > 0) {
+        printf(", over at most %llu hop%s%s", (unsigned long long)s->hops, s->hops == 1 ? "" : "s",
+               are_hops_known ? "" : " where the route is known");
     }
     printf(".\nEach node reported how long ago it received the event; ");
     if (s->moved_us == 0) {

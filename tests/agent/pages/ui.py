@@ -192,7 +192,7 @@ def a_thousand_members(tab: Tab, stage: Stage) -> None:
     tab.counts(".dot.suspect[aria-selected=true]", 1)
     tab.shoot("1000-map")
     tab.press("6")
-    tab.shows("#spread-word", "deploy: 860 of 890 nodes that answered have received it", "at most 6 hops. 110 of 1000 did not answer")
+    tab.shows("#spread-word", "deploy: 860 of 890 nodes that answered have received it", "at most 6 hops where the route is known. 110 of 1000 did not answer")
     tab.counts("[data-node]", 860)
     tab.press("1")
     tab.counts("#member-rows tr", 1000)

@@ -111,7 +111,8 @@ function words(s) {
   const doubt = s.all_ms !== null && s.all_ms <= s.moved_ms ? ` The times may be wrong by ${milliseconds(s.moved_ms)}.` : "";
   if (s.half_ms !== null) parts.push(`half after ${milliseconds(s.half_ms)}`);
   if (s.all_ms !== null) parts.push(`all after ${milliseconds(s.all_ms)}`);
-  if (s.hops > 0 && s.nodes.every((node) => node.hops !== null)) parts.push(`over at most ${s.hops} ${s.hops === 1 ? "hop" : "hops"}`);
+  const proviso = s.nodes.some((node) => node.hops === null) ? " where the route is known" : "";
+  if (s.hops > 0) parts.push(`over at most ${s.hops} ${s.hops === 1 ? "hop" : "hops"}${proviso}`);
   return `${parts.join(", ")}.${doubt}${silent > 0 ? ` ${silent} of ${s.members} did not answer.` : ""}`;
 }
 
