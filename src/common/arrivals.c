@@ -30,8 +30,7 @@ void arrivals_note_company(struct own_address *own, const struct hearsay_node *n
     struct hearsay_member member;
     for (size_t position = 0; hearsay_next_member(node, &position, &member);) {
         if (!member.is_self) {
-            company.alive += member.status == HEARSAY_ALIVE;
-            company.suspect += member.status == HEARSAY_SUSPECT;
+            company.alive += member.status == HEARSAY_ALIVE || member.status == HEARSAY_SUSPECT;
             company.failed += member.status == HEARSAY_FAILED;
         }
     }
