@@ -126,6 +126,7 @@ def a_second_stop_keeps_events_and_notes(stage):
     a.open_gate()
     assert a.process.wait() == 0
     expect("slow", "end")
+    assert "done" in words("data/handlers.lock")
     a.start()
     expect("slow", "end", "next")
 
@@ -147,10 +148,10 @@ def the_notes_stay_small(stage):
 @test
 def the_notes_of_a_stop_survive_their_emptying(stage):
     a = Host(stage, f'user=[ $SERF_USER_EVENT = next ] || {{ {GATE}; kill $PPID; }}; {SAY}; [ $SERF_USER_EVENT = next ] && exit; '
-                    "until grep -q missed data/handlers.lock; do sleep .05; done; echo $$ >scripts; exec sleep 99").start(**MIXED)
+                    "echo $$ >scripts; exec sleep 99").start(**MIXED)
     a.send("slow", "next")
     a.open_gate()
-    within("the stop is noted", lambda: words("scripts"))
+    within("the stop is noted", lambda: words("scripts") and "missed" in words("data/handlers.lock"))
     os.truncate("data/handlers.lock", 0)  # as every 256th script does
     a.stop()
     os.killpg(int(words("scripts")[0]), signal.SIGKILL)
