@@ -2,10 +2,12 @@
 # SPDX-License-Identifier: MIT
 #
 # Plants known bugs one by one in a copy of the tree, and shows which check catches each: run.sh [NAME…]. Each bug is a patch in this folder.
+# `run.sh --sample BUILD` plants five that the commit chooses, and takes the object files of the unchanged tree from BUILD.
 # The exit code is 1 if a check fails without a bug, or if a bug does not apply, does not compile or survives.
 #
-# caught.txt names one check for each bug: a test, `story TOPIC --story TITLE`, or `search [FLAGS] SEED`. If a story misses its bug, the
-# other stories of its topic are tried. A bug that is named on the command line then also meets all tests in virtual time, and the search.
+# caught.txt names one check for each bug: a test, `TEST -- FUNCTION`, `story TOPIC --story TITLE`, or `search [FLAGS] SEED`.
+# If a story misses its bug, the other stories of its topic are tried.
+# A bug that is named on the command line then also meets all tests in virtual time, and the search.
 # A new check counts only if it passes without the bug, and then goes into caught.txt.
 set -eu
 
@@ -14,6 +16,11 @@ root=$(CDPATH='' cd -- "$here/../.." && pwd)
 work=${HEARSAY_MUTANTS_BUILD:-$root/build-mutants}
 named=$*
 names=${named:-$(cd "$here" && printf '%s\n' *.patch | sed 's/\.patch$//')}
+compiled=''
+if [ "${1:-}" = --sample ]; then
+    compiled=$(realpath "$2") named='' names=$("$here/sample.sh" "$(git -C "$root" rev-parse 'HEAD^{tree}')")
+    export CC="$here/reuse.sh"
+fi
 search_seeds=${HEARSAY_MUTANTS_SEEDS:-20}
 limit_s=300                # a check that never ends has failed
 export MALLOC_PERTURB_=165 # freed memory is overwritten, as under Meson
@@ -28,7 +35,7 @@ listed_check() { # BUG
 }
 
 column() { # CHECK NUMBER: of its test in the output of tests.py
-    awk -F '\t' -v name="${1%% --story *}" -v number="$2" '$1 == name { print $number }' "$work/tests.txt"
+    awk -F '\t' -v name="${1%% --*}" -v number="$2" '$1 == name { print $number }' "$work/tests.txt"
 }
 
 targets() { # CHECK
@@ -47,6 +54,7 @@ passes() { # CHECK
     case $1 in
     search*) command="./hearsay sim ${1% *} --first-failure --format json --seeds ${1##* }" ;;
     *' --story '*) command="$(column "$1" 3) --story ${1##* }" ;;
+    *' -- '*) command="$(column "$1" 3) ${1##* }" ;;
     *) command=$(column "$1" 3) ;;
     esac
     [ -n "$command" ] || die "caught.txt names the test \"$1\", which does not exist"
@@ -128,11 +136,14 @@ for name in $names; do listed_check "$name"; done | sort -u >"$work/checks.txt"
 set --
 while read -r check; do set -- "$@" "$check"; done <"$work/checks.txt"
 echo "$# checks run without a bug"
+export HEARSAY_UNCHANGED="$compiled"
 compile "$@" || die "the tree does not compile; see $work/build.log"
+unset HEARSAY_UNCHANGED
 for check; do
     passes "$check" || die "\"$check\" fails without a bug, so it can catch none; see $work/check.log"
 done
 
+export HEARSAY_PATIENCE_S=20 # many bugs show as a wait in vain
 caught=0 total=0
 for name in $names; do
     verdict=$(judge "$name")
