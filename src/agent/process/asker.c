@@ -55,23 +55,33 @@ int asker_session(void)
     return sender_session;
 }
 
+struct newest_search {
+    pid_t script, newest;
+};
+
+/* Process ids wrap around, so they are counted from that of the script. */
+static bool is_newer(pid_t script, pid_t one, pid_t other)
+{
+    return (unsigned)(one - script) > (unsigned)(other - script);
+}
+
 static void keep_newest(void *context, pid_t pid)
 {
-    pid_t *newest = context;
-    *newest = pid > *newest ? pid : *newest;
+    struct newest_search *search = context;
+    search->newest = is_newer(search->script, pid, search->newest) ? pid : search->newest;
 }
 
 /* A program such as pkill can end before we learn where it came from. A script that has slept since before then did not run it. */
 static bool may_have_sent_signal(int script)
 {
     bool is_sender_gone = sender > 0 && getsid(sender) < 0 && (sender_session < 0 || getsid(sender_session) < 0);
-    if (!is_sender_gone || script > sender) {
+    if (!is_sender_gone) {
         return false;
     }
 
-    pid_t newest = 0;
-    processes_visit_tree(script, keep_newest, &newest);
-    return newest > sender || !processes_is_asleep(newest);
+    struct newest_search search = {script, script};
+    processes_visit_tree(script, keep_newest, &search);
+    return is_newer(script, search.newest, sender) || !processes_is_asleep(search.newest);
 }
 
 /* ---- commands of supervisors ---- */
