@@ -37,11 +37,11 @@ def is_alive(pid) -> bool:
 
 
 def kill_all_in(directory: Path) -> None:
-    """Kills the processes that the test's agents have left behind, as systemd does with a control group: parents first."""
-    for pid in sorted(int(name) for name in os.listdir("/proc") if name.isdigit()):
+    """Kills the processes that the test's agents have left behind, as systemd does with a control group."""
+    for pid in (int(name) for name in os.listdir("/proc") if name.isdigit()):
         with suppress(OSError):
             if pid != os.getpid() and os.readlink(f"/proc/{pid}/cwd") == str(directory.resolve()):
-                os.kill(-pid if os.getsid(pid) == pid else pid, signal.SIGKILL)
+                os.kill(pid if os.getsid(pid) == os.getsid(0) else -os.getpgid(pid), signal.SIGKILL)
 
 
 def write_program(name: str, text: str) -> None:

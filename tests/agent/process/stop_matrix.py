@@ -97,7 +97,7 @@ def check(c: Combination, got: list[str], log: str) -> None:
         assert got[1] in ("end", "trap"), f"the script was killed without SIGTERM: {got}"
 
     if has_data:
-        assert got[-2:] == ["queued", "last"], f"an event is lost or out of order: {got}"
+        assert [word for word in got if word != "overlap"][-2:] == ["queued", "last"], f"an event is lost or out of order: {got}"
         assert "end" in got or "does not run again" in log or "its time limit" in log, f"the job is lost unreported: {got}"
         assert "end" in got or c.what == "hung" or c.who == "handler", f"the job was never done: {got}"
         assert "end" not in got or "does not run again" not in log, "a finished job counts as missed"

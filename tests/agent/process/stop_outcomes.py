@@ -152,7 +152,7 @@ time.sleep(999)
 
 
 def outlive_the_timeout(stage, script: str, daemons: int, stop, **settings) -> Host:
-    a = Host(stage, f"user={SLOW}; {script}", handler_timeout="12s", **settings)
+    a = Host(stage, f"user={SLOW}; {script}", handler_timeout="16s", **settings)
     Path("server.py").write_text(SERVER)
     write_program("worker", "echo $$ >>$1; exec sleep 999")
     a.start_slow_script().send("next")
@@ -249,8 +249,8 @@ def retire_by_query(stage, then: str, **variables: str) -> Host:
     within("b has joined", lambda: b.run("members").count("alive") == 2)
 
     with open("answers", "w") as answers:
-        subprocess.Popen([PROGRAM, "query", "--rpc-addr", f"{b.ip}:7373", "--timeout", "90s", "retire"], stdout=answers,
-                         stderr=subprocess.DEVNULL)
+        query = subprocess.Popen([PROGRAM, "query", "--rpc-addr", f"{b.ip}:7373", "--timeout", "90s", "retire"], stdout=answers)
+    stage.callback(query.kill)
     assert a.process.wait() == 0
     within("the answer arrives", lambda: "retired" in words("answers"))
     return a

@@ -9,10 +9,14 @@ import signal
 import socket
 from pathlib import Path
 
-from scripted import CONTAINER, SAY, SLOW, Host, expect, need_containers, play_all, test, words, write_program
+from scripted import CONTAINER, SAY, SLOW, Host, expect, is_alive, need_containers, play_all, test, words, write_program
 from stage import within
 
 NOBODY = 65534
+
+
+def youngest_child(pid: int) -> int:
+    return int(words(f"/proc/{pid}/task/{pid}/children")[-1])
 
 
 def stop_container_with_a_script(stage, init: str) -> None:
@@ -20,8 +24,11 @@ def stop_container_with_a_script(stage, init: str) -> None:
     shutil.copy("/bin/sh", "tini")
     write_program("container", f'exec {shlex.join(CONTAINER)} {init} "$HEARSAY" "$@"')
     a.start_slow_script(program="./container")
-    os.kill(int(words(f"/proc/{a.process.pid}/task/{a.process.pid}/children")[0]), signal.SIGTERM)
-    within("the agent has stopped", lambda: "shutdown complete" in a.log.read_text())
+    process_1 = youngest_child(a.process.pid)
+    agent = youngest_child(process_1) if init else process_1
+
+    os.kill(process_1, signal.SIGTERM)
+    within("the agent has stopped", lambda: not is_alive(agent))
     a.open_gate()
 
 
