@@ -298,6 +298,52 @@ static void wrong_options_get_one_clear_line(void **state)
     assert_refused(w, &options, "/no/such/folder/tape");
 }
 
+static void advertising_none_says_what_it_needs(void **state)
+{
+    struct world *w = *state;
+    struct hearsay_uv_options options;
+    world_options(w, 0, &options, "a", "127.44.0.1:0");
+    options.advertise = "none";
+    assert_refused(w, &options, "key");
+
+    options.node.keys[options.node.key_count++].size = 16;
+    options.node.verify_outgoing = 0;
+    assert_refused(w, &options, "verify_outgoing");
+    options.node.extensions = 0;
+    assert_refused(w, &options, "extensions");
+    options.node.personality = HEARSAY_MEMBERLIST;
+    assert_refused(w, &options, "personality");
+}
+
+static void a_device_sends_its_waiting_events_when_it_stops(void **state)
+{
+    static const struct hearsay_tag hub_tag = {"hearsay_hub", "1"};
+    static const char payload[400];
+    struct world *w = *state;
+    struct hearsay_uv_options options;
+    for (int n = 0; n < 2; n++) {
+        world_options(w, n, &options, n == 0 ? "hub" : "device", "127.44.0.1:0");
+        options.node.keys[options.node.key_count++].size = 16;
+        options.node.event_bytes_per_second = 1024;
+        options.node.tags = &hub_tag;
+        options.node.tag_count = n == 0;
+        options.advertise = n == 0 ? NULL : "none";
+        world_start(w, n, &options);
+    }
+
+    struct told *hub = &w->nodes[0], *device = &w->nodes[1];
+    meet(w, hub, device);
+    assert_int_equal(hearsay_uv_send_event(device->uv, "first", NULL, 0, false), HEARSAY_OK);
+    world_until(w, hub->events[HEARSAY_USER_EVENT] == 1 && hearsay_counters(hearsay_uv_node(device->uv))->hub_changes > 0);
+
+    unsigned sent = 1;
+    for (; hearsay_events_queued(hearsay_uv_node(device->uv)) < 3; sent++) {
+        assert_int_equal(hearsay_uv_send_event(device->uv, "next", payload, sizeof payload, false), HEARSAY_OK);
+    }
+    world_stop(device);
+    world_until(w, hub->events[HEARSAY_USER_EVENT] == sent);
+}
+
 static void the_udp_port_alone_in_use_is_told_too(void **state)
 {
     struct world *w = *state;
@@ -352,6 +398,8 @@ int main(void)
         NODES_TEST(an_event_may_make_wishes),
         NODES_TEST(plain_nodes_tell_messages_and_their_meta),
         NODES_TEST(wrong_options_get_one_clear_line),
+        NODES_TEST(advertising_none_says_what_it_needs),
+        NODES_TEST(a_device_sends_its_waiting_events_when_it_stops),
         NODES_TEST(the_udp_port_alone_in_use_is_told_too),
         NODES_TEST(an_address_for_others_is_found),
     };

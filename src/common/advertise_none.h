@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The setting "advertise none" (doc/hubs.md), for the driver and for the check of the agent's configuration.
+ */
+#ifndef HEARSAY_COMMON_ADVERTISE_NONE_H
+#define HEARSAY_COMMON_ADVERTISE_NONE_H
+
+#include <hearsay/options.h>
+
+#include <string.h>
+
+/* A host with this name is written "none:7946". */
+static inline bool advertise_is_none(const char *advertise)
+{
+    return advertise != NULL && strcmp(advertise, "none") == 0;
+}
+
+/* Says why a node with these options cannot use hubs, or returns NULL. */
+static inline const char *advertise_none_fault(const struct hearsay_options *node)
+{
+    if (node->personality != HEARSAY_SERF) {
+        return "advertise \"none\" needs the personality serf, because hubs are found by their tag; change the personality";
+    }
+    if (!node->extensions || !node->announce_abilities) {
+        return "advertise \"none\" needs hearsay's extensions; set the options extensions and announce_abilities to 1";
+    }
+    if (node->key_count == 0) {
+        return "advertise \"none\" needs the cluster's key, because hubs carry only encrypted traffic; give it with --encrypt, or as "
+               "`keys` in a program";
+    }
+    return node->verify_outgoing ? NULL : "advertise \"none\" needs encryption, because hubs refuse plaintext; set verify_outgoing to 1";
+}
+
+#endif
