@@ -6,6 +6,7 @@
 
 #include "agent/dns/choice.h"
 #include "agent/dns/cookie.h"
+#include "core/base/virtual_address.h"
 
 #define LABELS 16u
 #define TYPE_IXFR 251u
@@ -126,7 +127,7 @@ static void answer_apex(struct reply *reply)
 static void answer_address(struct reply *reply, const struct hearsay_address *address)
 {
     uint16_t type = reply->question.type;
-    if (type == DNS_ANY || type == (address->size == 4 ? DNS_A : DNS_AAAA)) {
+    if (!address_is_virtual(address) && (type == DNS_ANY || type == (address->size == 4 ? DNS_A : DNS_AAAA))) {
         reply->is_cut = !put_address(reply, DNS_ANSWER, &reply->question.name, address);
     }
 }
