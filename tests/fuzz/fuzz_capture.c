@@ -7,6 +7,7 @@
 #include "cli/decode/capture.h"
 #include "cli/decode/dump.h"
 #include "cli/decode/flows.h"
+#include "cli/decode/sealed_frames.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -24,11 +25,20 @@ static void touch(void *context, const struct frame_datagram *datagram)
     FUZZ_CHECK(datagram->from.size == datagram->to.size);
 }
 
+static bool touch_frame(void *context, const struct frame_datagram *frame, struct hearsay_bytes label)
+{
+    (void)context;
+    FUZZ_CHECK(frame->payload.size >= SEALED_FRAME_HEAD && label.size <= HEARSAY_LABEL_MAX);
+    return frame->payload.data[frame->payload.size - 1] == 0;
+}
+
 static struct flows flows;
+static struct sealed_frames frames = {.show = touch_frame};
 
 static void take_segment(void *context, const struct frame_segment *segment)
 {
     (void)context;
+    (void)sealed_frames_take(&frames, segment);
     flows_take(&flows, segment);
 }
 
@@ -52,6 +62,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     FUZZ_CHECK(source_open(&source, path, error, sizeof error));
     bool is_fine = (capture_is(&source) ? capture_read : dump_read)(&source, &sink, error, sizeof error);
     flows_finish(&flows);
+    sealed_frames_deinit(&frames);
     FUZZ_CHECK(is_fine || (error[0] != '\0' && strchr(error, '\n') == NULL));
     FUZZ_CHECK(count <= size);
     source_close(&source);

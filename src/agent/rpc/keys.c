@@ -6,6 +6,7 @@
 
 #include "agent/config/config.h"
 #include "agent/config/secret.h"
+#include "core/turn/hub_view.h"
 
 static void put_words(struct text *out, const struct words *words)
 {
@@ -69,6 +70,19 @@ static size_t put_addresses(struct text *out, const struct words *addresses)
     return addresses->count;
 }
 
+static size_t put_hubs(struct text *out, const struct hearsay_node *node)
+{
+    struct hearsay_member m;
+    size_t count = 0;
+    for (size_t position = 0; hearsay_next_member(node, &position, &m);) {
+        if (m.status == HEARSAY_ALIVE && hub_view_is_hub(&m)) {
+            fields_put(out, FIELDS(field_str("Addr", ADDRESS_TEXT(&m.address))));
+            count++;
+        }
+    }
+    return count;
+}
+
 void keys_seeds(struct session *session, uint64_t seq)
 {
     static const struct config none;
@@ -86,7 +100,8 @@ void keys_seeds(struct session *session, uint64_t seq)
     }
     (void)hearsay_next_member(agent->node, &(size_t){0}, &self);
     fields_put(&seeds, FIELDS(field_str("Addr", ADDRESS_TEXT(&self.address))));
-    size_t count = 1 + put_addresses(&seeds, &config->retry_join);
+    size_t count = 1 + (address_is_virtual(&self.address) ? put_hubs(&seeds, agent->node) : 0);
+    count += put_addresses(&seeds, &config->retry_join);
     count += put_addresses(&seeds, &config->start_join);
     session_answer(session, seq,
                    FIELDS(field_array("Seeds", count, text_bytes(&seeds)), field_str("Label", config->label == NULL ? "" : config->label),

@@ -7,6 +7,8 @@
 #include "cli/decode/capture.h"
 #include "cli/decode/dump.h"
 #include "cli/decode/flows.h"
+#include "cli/decode/hub_frame.h"
+#include "cli/decode/sealed_frames.h"
 #include "cli/doctor/dskit.h"
 #include "cli/doctor/look.h"
 #include "cli/plain.h"
@@ -32,6 +34,8 @@ struct decoding {
     struct hearsay_bytes ring; /* the key of the update at hand */
     bool is_ring_broken;
     struct flows flows;
+    const struct hearsay_inspect_options *options;
+    struct sealed_frames frames;
 };
 
 static void print_field(const struct hearsay_field *f, struct text *out)
@@ -189,10 +193,37 @@ static bool is_wanted(const struct decoding *d, const struct frame_datagram *dat
     return d->port == 0 || datagram->from.size == 0 || datagram->from.port == d->port || datagram->to.port == d->port;
 }
 
+static void print_datagram(struct decoding *d, const struct frame_datagram *datagram, const struct hearsay_datagram_facts *facts)
+{
+    d->shown++;
+    d->faults += facts->fault != NULL;
+    (d->is_json ? print_json : print_text)(d, datagram, facts);
+    text_deinit(&d->messages);
+}
+
+static bool on_sealed_frame(void *context, const struct frame_datagram *sealed, struct hearsay_bytes label)
+{
+    struct decoding *d = context;
+    struct hearsay_datagram_facts facts = {.label = look_label != NULL ? bytes_of_string(look_label) : label, .is_encrypted = true};
+    struct hub_frame frame;
+    bool is_read = hub_frame_open(&frame, d->options, facts.label, sealed->payload);
+
+    if (is_read) {
+        d->is_dskit = false;
+        put_message(d, &frame.message);
+        if (frame.datagram.size > 0) {
+            hearsay_inspect_datagram(d->look, frame.datagram.data, frame.datagram.size, &facts, on_message, d);
+        }
+        print_datagram(d, sealed, &facts);
+    }
+    buffer_deinit(&frame.plain);
+    return is_read;
+}
+
 static void on_segment(void *context, const struct frame_segment *segment)
 {
     struct decoding *d = context;
-    if (is_wanted(d, &segment->data)) {
+    if (is_wanted(d, &segment->data) && !sealed_frames_take(&d->frames, segment)) {
         flows_take(&d->flows, segment);
     }
 }
@@ -210,10 +241,7 @@ static void on_datagram(void *context, const struct frame_datagram *datagram)
     if (d->is_ring_broken && facts.fault == NULL) {
         facts.fault = "a ring is damaged";
     }
-    d->shown++;
-    d->faults += facts.fault != NULL;
-    (d->is_json ? print_json : print_text)(d, datagram, &facts);
-    text_deinit(&d->messages);
+    print_datagram(d, datagram, &facts);
 }
 
 /* Any bytes pass for an application's message, and only the head of a store's message is read. */
@@ -252,6 +280,7 @@ static int decode(struct decoding *d, const char *path)
     d->flows.sink = &sink;
     bool is_fine = (capture_is(&source) ? capture_read : dump_read)(&source, &sink, error, sizeof error);
     flows_finish(&d->flows);
+    sealed_frames_deinit(&d->frames);
     d->flows.sink = NULL;
     if (source.problem != NULL) {
         snprintf(error, sizeof error, "%s", source.problem);
@@ -266,8 +295,9 @@ static int decode(struct decoding *d, const char *path)
     }
     if (d->shown == 0) {
         fflush(stdout);
-        return command_fail("%s: no gossip was found%s; decode reads UDP, and dskit's packets on TCP without TLS", path,
-                            d->port != 0 ? " on this port" : "");
+        return command_fail("%s: no gossip was found%s; decode reads UDP, and dskit's packets on TCP without TLS. Connections to hubs need "
+                            "--encrypt, and --label if the cluster has one",
+                            path, d->port != 0 ? " on this port" : "");
     }
     return d->faults + sink.skipped.cut > 0 ? EXIT_FAILED : EXIT_DONE;
 }
@@ -275,7 +305,7 @@ static int decode(struct decoding *d, const char *path)
 static int run(int count, char **arguments)
 {
     struct hearsay_inspect_options options;
-    struct decoding d = {.port = 0};
+    struct decoding d = {.options = &options, .frames = {on_sealed_frame, .context = &d}};
     int timeout_ms;
     char *end;
     if (!command_format(format, &d.is_json) || !look_read_flags(&options, &timeout_ms)) {
@@ -296,6 +326,7 @@ static int run(int count, char **arguments)
 
 static const struct flag flags[] = {
     {"encrypt", FLAG_KEYS, &look_keys, "KEY|@FILE", "a key of the cluster, or a keyring file (repeatable)"},
+    {"label", FLAG_TEXT, &look_label, "LABEL", "label of the cluster, for connections to hubs that began before the capture"},
     {"port", FLAG_TEXT, &port_text, "PORT", "only datagrams from or to this port (default: all)"},
     {"format", FLAG_TEXT, &format, "text|json", "how to print (default text); JSON is one object a line"},
     {.name = NULL},

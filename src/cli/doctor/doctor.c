@@ -4,6 +4,7 @@
  * and costs each member one state sync and three pings. census.c gathers, diagnosis_*.c judge, findings.c prints.
  */
 #include "cli/command.h"
+#include "cli/doctor/behind_hubs.h"
 #include "cli/doctor/diagnosis.h"
 #include "cli/doctor/look.h"
 #include "cli/doctor/seeds.h"
@@ -76,6 +77,8 @@ static void print_text(struct census *c, const struct findings *f, const json_t 
     const char *headline = diagnosis_headline(f, incidents);
     if (serious == 0 && seen > 0 && headline != NULL) {
         printf("they agree, but see the notes: %s\n", headline);
+    } else if (serious == 0 && behind_hubs_count(c) > 0) {
+        printf("they agree; `hearsay status` asks the %u behind hubs\n", behind_hubs_count(c));
     } else if (serious == 0 && seen > 0) {
         puts("they agree, and all answer");
     } else {
@@ -178,7 +181,12 @@ static int examine(const struct seeds *seeds, const struct look_rules *rules, bo
         fputs("\r\033[K", stderr);
     }
     seeds_mark(seeds, &census);
-    int answer = judge(&census, is_last);
+    int answer = DOCTOR_BLIND;
+    if (census.look_count > 0) {
+        answer = judge(&census, is_last);
+    } else {
+        command_fail("a virtual address cannot be dialled: give the address of a hub");
+    }
     census_free(&census);
     return answer;
 }
