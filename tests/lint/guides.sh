@@ -34,7 +34,7 @@ have_met() { # the agents whose RPC addresses are in $agents
     for address in $agents; do
         hearsay status --rpc-addr "$address" | grep -q '^agent .*, ready' || return
         for other in $agents; do
-            hearsay members --rpc-addr "$address" --status alive | grep -qF " $other:" || return
+            hearsay members --rpc-addr "$address" --status alive | grep -qF -e " $other:" -e '[fd68:6561:7273:' || return
         done
     done
 }
@@ -69,7 +69,7 @@ eval "$(sed -n '/^## Start three agents/,/^```$/p' "$root/doc/tutorial.md" | sed
 agents="$net.1 $net.2 $net.3"
 within 'the agents of the tutorial meet' have_met
 
-for page in operations cluster serf events store services items configuration gossip tuning simulator upgrades; do
+for page in operations cluster serf events store services items hubs configuration gossip tuning simulator upgrades; do
     agents=''
     follow $page
 done
