@@ -97,7 +97,7 @@ def draw_race(mode: str, race: Race, rounds: int, timeline: Timeline) -> list[st
         parts.append(f'<circle class="{timeline.glide(race.heard[node])}" style="--rim:translate({rim_x - x}px,{rim_y - y}px)" '
                      f'cx="{x}" cy="{y}" r="{7 if node == 0 else 3.5}"/>')
     parts.append(f'<text class="{timeline.appear(race.rounds)}" y="156" font-size="15" font-weight="700">'
-                 f'all {NODES} know after {race.rounds:.1f} rounds</text>')
+                 f'converged in {race.rounds:.1f} rounds</text>')
     return parts
 
 

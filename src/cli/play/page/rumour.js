@@ -45,7 +45,7 @@ function readRace(run, i) {
 }
 
 function standing(race, now) {
-  if (now >= race.doneAt) return `all know after ${race.rounds.toFixed(1)} rounds`;
+  if (now >= race.doneAt) return `converged in ${race.rounds.toFixed(1)} rounds`;
   return `${countUntil(race.run.keys, now)} of ${race.run.nodes} know`;
 }
 
