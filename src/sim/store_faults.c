@@ -12,7 +12,7 @@ static void boot(struct seat *seat)
     for (uint32_t i = 0; i < seat->cluster->count && seat->host->node != NULL; i++) {
         const struct seat *other = seat->cluster->seats[i];
         if (other != seat && !other->has_left && other->host->place != WORLD_NOWHERE) {
-            struct hearsay_address address = world_address(other->host->place);
+            struct hearsay_address address = topology_address(other->host);
             (void)!hearsay_remember(seat->host->node, host_now(seat->host), other->host->name, &address);
             host_drain(seat->host);
         }

@@ -60,6 +60,11 @@ done <<'END'
 1:2 {"burst": 1}
 1:2 {"timer_grain": 2}
 1:2 {"cores": 2}
+1:2 {"topology": "star"}
+1:2 {"topology": 3}
+1:2 {"topology": "sites"}
+1:2 {"hubs": 2}
+1:2 {"hubs": 0, "topology": "nat"}
 1:2 {"wake_cpu": 0.001}
 1:2 {"cores": 1.5, "wake_cpu": 0.001}
 1:2 {"cores": 65, "wake_cpu": 0.001}

@@ -56,7 +56,8 @@ grep -q '"acknowledged":[1-9]' "$work/store" || fail 'nothing was ever acknowled
 "$program" sim search --store --seeds 1..16 --nodes 3..5 --duration 120 --verbose >"$work/tally" || fail "$(grep -A 18 FAILS "$work/tally")"
 "$program" sim search --operators --seeds 1..30 --duration 240 --verbose >>"$work/tally" || fail "$(grep -A 18 FAILS "$work/tally")"
 "$program" sim search --seeds 1..12 --nodes 3..5 --duration 120 --verbose >>"$work/tally" || fail "$(grep -A 18 FAILS "$work/tally")"
-! grep '^ *0 checked' "$work/tally" | sort | uniq -c | grep '^ *3 ' || fail 'these promises were never checked'
+"$program" sim search --hubs --seeds 1..6 --verbose >>"$work/tally" || fail "$(grep -A 18 FAILS "$work/tally")"
+! grep '^ *0 checked' "$work/tally" | sort | uniq -c | grep '^ *4 ' || fail 'these promises were never checked'
 grep -q '[1-9][0-9]* exempted  *out-of-reach: ' "$work/tally" || fail 'exemptions are not counted'
 
 "$program" sim search --seed 1 --nodes 4..10 --duration 240 --trace >/dev/null 2>"$work/trace"
@@ -70,7 +71,8 @@ done
 # A state sync reaches a node while it leaves.
 "$program" sim search --operators --seed 720704 --duration 240 >"$work/leave" || fail "$(cat "$work/leave")"
 
-for wrong in '--seeds 5..1' '--seeds x' '--shard 3/2' '--nodes 1..5' '--faults 99' '--duration 1' '--bound 1y' '--threads 2x' '--allocation-failures 2' '--format xml' --trace; do
+for wrong in '--seeds 5..1' '--seeds x' '--shard 3/2' '--nodes 1..5' '--faults 99' '--duration 1' '--bound 1y' '--threads 2x' '--allocation-failures 2' '--format xml' --trace \
+    '--hubs --operators' '--hubs --nodes 3'; do
     code=0
     # shellcheck disable=SC2086
     "$program" sim search $wrong >/dev/null 2>"$work/why" || code=$?

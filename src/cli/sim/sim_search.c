@@ -6,6 +6,7 @@
 #include "cli/sim/sim.h"
 #include "cli/value.h"
 
+#include "sim/search/hub_search.h"
 #include "sim/search/search.h"
 #include "common/rpc/json.h"
 #include "sim/operators/episodes.h"
@@ -22,9 +23,9 @@
 #define SEEDS_MAX 10000000u
 #define SECONDS_MAX 10000000u
 
-static const char *seeds = "1..20", *shard, *nodes, *duration = "600", *bound = "180", *failures = "0", *writes = "5",
+static const char *seeds = "1..20", *shard, *nodes, *duration, *bound = "180", *failures = "0", *writes = "5",
                   *threads, *keep, *seed;
-static bool verbose, is_traced, stops_at_first, with_store, with_operators;
+static bool verbose, is_traced, stops_at_first, with_store, with_operators, with_hubs;
 
 static const struct flag flags[] = {
     {"seeds", FLAG_TEXT, &seeds, "A..B", "the seeds to run (default 1..20)"},
@@ -37,6 +38,7 @@ static const struct flag flags[] = {
     {"allocation-failures", FLAG_TEXT, &failures, "P", "chance of each allocation to fail while there are faults (default 0)"},
     {"store", FLAG_SWITCH, &with_store, NULL, "all hold the shared store too: writes, deletes and lost disks are watched"},
     {"operators", FLAG_SWITCH, &with_operators, NULL, "two clusters of 4..10 nodes in all, whose hosts get new keys, labels, addresses and disks"},
+    {"hubs", FLAG_SWITCH, &with_hubs, NULL, "4..12 nodes for 120 s, behind NAT, as clients or in sites; they meet through hubs"},
     {"writes", FLAG_TEXT, &writes, "N", "to that store, about so many a second (default 5)"},
     {"threads", FLAG_TEXT, &threads, "N", "default: one per processor"},
     {"first-failure", FLAG_SWITCH, &stops_at_first, NULL, "stop at the first seed that fails, and do not shrink it"},
@@ -105,6 +107,16 @@ static void tell_faults(const struct search *search, const struct search_result 
     }
 }
 
+static void tell_topology(const struct search *search, const struct search_result *r)
+{
+    struct search_draft draft;
+    search_draw(r->seed, &search->options, &draft);
+    const struct world_options *world = &draft.cluster.world;
+    if (with_hubs) {
+        printf("      topology %s, hubs %u, loss %.1f %%\n", topology_names[world->topology.kind], world->topology.hubs, 100 * world->link.loss);
+    }
+}
+
 static void tell_text(const struct search *search, const struct search_result *r)
 {
     if (r->claim[0] == 0) {
@@ -113,17 +125,18 @@ static void tell_text(const struct search *search, const struct search_result *r
         return;
     }
     printf("seed %-8" PRIu64 " FAILS %3u nodes, at %.3f s: %s\n", r->seed, r->nodes, r->failed_at_s, r->claim);
+    tell_topology(search, r);
     tell_faults(search, r);
     printf("  again: hearsay sim search --seed %" PRIu64 " --faults ", r->seed);
     fputs(kept_text(r, (char[KEPT_BYTES]){0}), stdout);
     const char *texts[] = {"--nodes", nodes, "--duration", duration, "--bound", bound, "--allocation-failures", failures, "--writes", writes};
-    const char *defaults[] = {"30..100", "600", "180", "0", "5"};
+    const char *defaults[] = {with_hubs ? "4..12" : "30..100", with_hubs ? "120" : "600", "180", "0", "5"};
     for (size_t i = 0; i < 5; i++) {
         if (strcmp(texts[2 * i + 1], defaults[i]) != 0) {
             printf(" %s %s", texts[2 * i], texts[2 * i + 1]);
         }
     }
-    printf("%s%s\n", with_store ? " --store" : "", with_operators ? " --operators" : "");
+    printf("%s%s%s\n", with_store ? " --store" : "", with_operators ? " --operators" : "", with_hubs ? " --hubs" : "");
 }
 
 /* In the order of seeds; the lock is held. */
@@ -264,7 +277,10 @@ static bool read_flags(struct search *search)
     struct search_options *options = &search->options;
     *options = search_options_default();
     if (nodes == NULL) {
-        nodes = with_operators ? "4..10" : "30..100";
+        nodes = with_operators ? "4..10" : with_hubs ? "4..12" : "30..100";
+    }
+    if (duration == NULL) {
+        duration = with_hubs ? "120" : "600";
     }
     if (!read_range(seed != NULL ? seed : seeds, seed != NULL ? "seed" : "seeds", &search->first, &search->last) ||
         !read_range(nodes, "nodes", &least, &most) || !value_span_within("duration", duration, 30, SECONDS_MAX, &duration_ms) ||
@@ -279,6 +295,9 @@ static bool read_flags(struct search *search)
     if (with_operators && most > EPISODES_NODES_MAX) {
         return command_misused("--nodes %s: --operators takes at most %d", nodes, EPISODES_NODES_MAX);
     }
+    if (with_hubs && (with_operators || least < HUB_SEARCH_NODES_LEAST)) {
+        return command_misused("--hubs needs at least %d nodes, and does not go with --operators", HUB_SEARCH_NODES_LEAST);
+    }
     if (is_traced && seed == NULL) {
         return command_misused("--trace follows one run; choose it with --seed");
     }
@@ -286,6 +305,7 @@ static bool read_flags(struct search *search)
     options->is_traced = is_traced;
     options->store = with_store;
     options->has_operators = with_operators;
+    options->has_hubs = with_hubs;
     options->least_nodes = (uint32_t)least;
     options->most_nodes = (uint32_t)most;
     uint64_t per_second;

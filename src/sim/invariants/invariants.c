@@ -167,3 +167,8 @@ const char *invariants_broken(const struct hearsay_node *node)
     }
     return NULL;
 }
+
+size_t invariants_circuit_bytes(const struct hearsay_node *node)
+{
+    return node->hubs.unconfirmed;
+}

@@ -6,9 +6,13 @@
 #ifndef HEARSAY_SIM_INVARIANTS_H
 #define HEARSAY_SIM_INVARIANTS_H
 
+#include <stddef.h>
+
 struct hearsay_node;
 
 /* Returns an invariant that the node breaks, or NULL. Its cost grows with the members, timers and streams, but not with the store. */
 const char *invariants_broken(const struct hearsay_node *node);
+/* The bytes of streams through hubs that the other ends have not confirmed. */
+size_t invariants_circuit_bytes(const struct hearsay_node *node);
 
 #endif

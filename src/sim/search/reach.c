@@ -74,13 +74,59 @@ static bool is_open(const struct host *from, const struct host *to)
     return !network_is_cut(from, to) && !network_is_barred(from, to);
 }
 
+static bool is_running_hub(const struct seat *seat)
+{
+    return topology_is_hub(seat->host) && seat->host->node != NULL;
+}
+
+/* A node learns of a moved or new hub through another hub, or else with its next round of joins. */
+static bool knows_address(const struct host *host, const struct host *hub)
+{
+    struct hearsay_member member;
+    return host->node != NULL && hearsay_find_member(host->node, hub->name, &member) && topology_is_at(hub, &member.address);
+}
+
+/* No fault touches a running hub that the host can dial. A member knows one of these, and a hub knows all. */
+static bool has_sound_hubs(const struct cluster *cluster, const struct host *host)
+{
+    bool has_hub = false;
+    for (uint32_t i = 0; i < cluster->count; i++) {
+        const struct seat *hub = cluster->seats[i];
+        if (is_running_hub(hub) && topology_passes_connection(host, hub->host)) {
+            bool is_known = knows_address(host, hub->host);
+            if ((!is_known && topology_is_hub(host)) || !is_well(hub) || !is_open(host, hub->host) || !is_open(hub->host, host)) {
+                return false;
+            }
+            has_hub |= is_known;
+        }
+    }
+    return has_hub;
+}
+
+bool reach_has_hubs(const struct cluster *cluster, const struct seat *a, const struct seat *b)
+{
+    bool has_client = cluster->options.world.topology.kind == TOPOLOGY_CLIENTS && topology_is_hub(a->host) != topology_is_hub(b->host);
+    if (topology_passes_datagram(a->host, b->host) && !has_client) {
+        return true;
+    }
+
+    for (uint32_t i = 0; i < cluster->count; i++) {
+        const struct seat *seat = cluster->seats[i];
+        if ((seat == a || seat == b || is_running_hub(seat)) && !has_sound_hubs(cluster, seat->host)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void reach_update_paths(struct reach *r)
 {
     reach_update_hosts(r);
     for (uint32_t i = 0; i < r->count; i++) {
         for (uint32_t k = 0; k < i; k++) {
             const struct host *a = r->cluster->seats[i]->host, *b = r->cluster->seats[k]->host;
-            note(&r->hosts[i].linked_since[k], is_open(a, b) && is_open(b, a), r->cluster->world->now);
+            bool has_hubs = reach_has_hubs(r->cluster, r->cluster->seats[i], r->cluster->seats[k]);
+            note(&r->hosts[i].linked_since[k], has_hubs && is_open(a, b) && is_open(b, a), r->cluster->world->now);
         }
     }
 }

@@ -20,6 +20,8 @@ void reach_deinit(struct reach *r);
 /* Call the first whenever a fault of a host or a link begins or ends, and the second when paths between hosts change. */
 void reach_update_hosts(struct reach *r);
 void reach_update_paths(struct reach *r);
+/* Do the hubs connect the two now, whichever each has chosen? True if they need no hub. */
+bool reach_has_hubs(const struct cluster *cluster, const struct seat *a, const struct seat *b);
 /* Have they reached each other for REACH_SETTLED_US? */
 bool reach_is_settled(const struct reach *r, const struct seat *a, const struct seat *b);
 
