@@ -306,6 +306,8 @@ int main(int argc, char **argv)
     seeds_dns();
     seeds_products();
     seeds_sets();
+    seed_choices("hub");
+    seeds_hubs();
     seeds_items();
     seeds_store_message();
     printf("%u seeds in %s\n", number, output);

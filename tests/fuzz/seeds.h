@@ -19,6 +19,7 @@ void seeds_own(void);
 void seeds_dns(void);
 void seeds_products(void);
 void seeds_sets(void);
+void seeds_hubs(void);
 void seeds_items(void);
 void seeds_store_message(void);
 
