@@ -63,6 +63,13 @@ void behind_hubs_excuse(struct census *c)
     }
 }
 
+bool behind_hubs_has_failed(const struct census *c, uint32_t subject)
+{
+    const struct subject *s = &c->subjects[subject];
+    bool is_device = s->is_behind_hubs || (s->missed_at != CENSUS_NONE && address_is_virtual(&c->addresses[s->missed_at]));
+    return is_device && !s->has_left && !is_listed_as_up(c, subject);
+}
+
 uint32_t behind_hubs_count(const struct census *c)
 {
     uint32_t count = 0;

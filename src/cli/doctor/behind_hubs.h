@@ -12,7 +12,9 @@
 void behind_hubs_note(struct subject *subject, const struct hearsay_member *member, bool has_tags);
 /* Withdraws the looks that failed only because this host is in another segment. */
 void behind_hubs_excuse(struct census *c);
-/* How many members could not be asked for that reason. */
+/* Is it a member with a virtual address that all views list as failed? */
+bool behind_hubs_has_failed(const struct census *c, uint32_t subject);
+/* How many members could not be asked because they are behind hubs. */
 uint32_t behind_hubs_count(const struct census *c);
 
 #endif

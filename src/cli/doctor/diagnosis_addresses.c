@@ -5,6 +5,7 @@
  */
 #include "cli/doctor/diagnosis.h"
 
+#include "cli/doctor/behind_hubs.h"
 #include "common/address.h"
 
 static void say_misplaced(const struct census *c, const struct subject *s, struct findings *f)
@@ -76,6 +77,10 @@ void diagnosis_of_addresses(const struct census *c, struct findings *f)
     for (uint32_t s = 0; s < c->subject_count; s++) {
         if (c->subjects[s].is_misplaced) {
             say_misplaced(c, &c->subjects[s], f);
+        } else if (behind_hubs_has_failed(c, s)) {
+            findings_observe(f, FINDING_PROBLEM, "down", "%s is behind hubs, and the members that were asked consider it failed",
+                             c->subjects[s].name);
+            findings_about(f, f->count - 1, c->subjects[s].key);
         } else if (census_is_only_named(c, s) && !c->subjects[s].has_left) {
             say_failed(c, s, f);
         }

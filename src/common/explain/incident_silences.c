@@ -5,6 +5,8 @@
  */
 #include "common/explain/incident_rules.h"
 
+#include "core/base/virtual_address.h"
+
 #define TOGETHER_MS 5000 /* until the next member is probed */
 #define HEALED_CUTS_MAX 8
 
@@ -68,12 +70,21 @@ void find_no_route(struct incidents *all)
     }
 }
 
+static bool has_virtual_address(const struct party *party)
+{
+    struct hearsay_address address;
+    return party->address != NULL && hearsay_address_parse(party->address, 0, &address) && address_is_virtual(&address);
+}
+
 static void blame_host(struct incidents *all, const struct silence *one, uint32_t present)
 {
     const struct evidence *e = all->evidence;
     enum cause cause = is_asker_alone(e, present) ? CAUSE_EITHER_SILENT : CAUSE_HOST_SILENT;
     struct incident *incident = incidents_blame(all, cause, one->party, one->began_ms);
     incident_prove(incident, "Pings got no answer, and connections timed out.");
+    if (has_virtual_address(&e->parties[one->party])) {
+        incident_prove(incident, "It is behind a hub, where a crashed process looks the same.");
+    }
     if (cause == CAUSE_EITHER_SILENT) {
         incident_prove(incident, "%s reaches no other member either, so nothing shows that its own network works.",
                        e->parties[e->asker].shown);

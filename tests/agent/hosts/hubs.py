@@ -5,6 +5,7 @@
 import base64
 import json
 import os
+import re
 import shutil
 import signal
 import sys
@@ -64,11 +65,17 @@ def expect_output(machine, text, *command):
         raise AssertionError(last[0]) from error
 
 
+def is_quiet(machine):
+    """A busy test machine may pause an agent, which rightly reports that."""
+    status = machine.ask("status")
+    kinds = set(re.findall(r"^(?:warning|critical) +(\S+)", status.stdout, re.MULTILINE))
+    return status.returncode == 0 or set() < kinds <= {"frozen", "cpu-starved"}
+
+
 def expect_quiet(*machines):
-    """A busy test machine may pause an agent, which rightly reports that for a minute."""
     for machine in machines:
         expect_output(machine, "they agree", "doctor", "--timeout", "2s")
-        within(f"{machine.name}: status is quiet", lambda: machine.ask("status").returncode == 0)
+        within(f"{machine.name}: status is quiet", lambda: is_quiet(machine))
 
 
 def expect_log(machine, text):
@@ -207,7 +214,7 @@ def a_device_keeps_its_address_wherever_it_starts(lab):
     expect_members(hub, device)
 
 
-def a_replaced_card_moves_the_device(lab):
+def a_device_gets_a_new_card_and_crashes(lab):
     hub = server(lab, "hub", 1).start(*key(lab), *HUB, "--store")
     device = home(lab, 1).start_with_data(*key(lab), *DEVICE, *JOIN)
     expect_exchange(hub, device)
@@ -218,6 +225,10 @@ def a_replaced_card_moves_the_device(lab):
     device.start(*device.flags)
     within("it has moved", lambda: hub.members().get("d1", address) != address)
     expect_exchange(hub, device)
+
+    device.stop(signal.SIGKILL)
+    expect_output(hub, "It is behind a hub", "status")
+    expect_output(hub, "d1 is behind hubs, and", "doctor", "--all")
 
 
 def clients_reach_only_the_hub(lab):
@@ -293,6 +304,6 @@ if not (shutil.which("nft") and shutil.which("dig")):
     sys.exit(77)
 
 play([a_lost_hub_is_the_only_failure, devices_use_every_feature, wrong_settings_are_named, clients_reach_only_the_hub,
-      a_device_keeps_its_address_wherever_it_starts, a_replaced_card_moves_the_device, a_device_with_a_taken_name_exits,
+      a_device_keeps_its_address_wherever_it_starts, a_device_gets_a_new_card_and_crashes, a_device_with_a_taken_name_exits,
       a_key_rotation_reaches_devices_over_ipv6, dns_gives_out_no_virtual_address, programs_share_a_set_and_messages,
       hubs_that_miss_each_other_say_so, a_member_that_cannot_use_hubs_is_named])
