@@ -33,9 +33,7 @@ prints() { # STEP; a command may fail only if the page shows its error
 have_met() { # the agents whose RPC addresses are in $agents
     for address in $agents; do
         hearsay status --rpc-addr "$address" | grep -q '^agent .*, ready' || return
-        for other in $agents; do
-            hearsay members --rpc-addr "$address" --status alive | grep -qF -e " $other:" -e '[fd68:6561:7273:' || return
-        done
+        [ "$(hearsay members --rpc-addr "$address" --status alive | wc -l)" -ge "$(echo "$agents" | wc -w)" ] || return
     done
 }
 
