@@ -146,10 +146,16 @@ static void on_packet(void *context, struct host *from, struct host *to, struct 
 
 struct item_cluster *item_cluster_create(uint32_t nodes, struct link link, uint64_t seed)
 {
+    return item_cluster_create_in(nodes, (struct world_options){.seed = seed, .link = link});
+}
+
+struct item_cluster *item_cluster_create_in(uint32_t nodes, struct world_options world)
+{
     struct item_cluster *c = zeros(sizeof *c);
-    struct cluster_options options = {
-        .world = {.seed = seed, .link = link, .segment_bytes = SEGMENT_BYTES, .on_packet = on_packet}, .on_event = on_event, .context = c};
-    CHECK(link.bytes_per_second > 0);
+    struct cluster_options options = {.world = world, .on_event = on_event, .context = c};
+    options.world.segment_bytes = SEGMENT_BYTES;
+    options.world.on_packet = on_packet;
+    CHECK(world.link.bytes_per_second > 0);
     hearsay_options_lan(&options.node);
     options.node.items = 1;
     c->disks = zeros(nodes * sizeof *c->disks);
