@@ -68,10 +68,9 @@ struct session {
 
 static void free_asks(struct question *a, const struct hearsay_allocator *memory)
 {
-    while (a != NULL) {
-        struct question *next = a->next;
+    for (struct question *next; a != NULL; a = next) {
+        next = a->next;
         memory_free(memory, a);
-        a = next;
     }
 }
 
@@ -456,10 +455,7 @@ void reconcile_on_difference(struct reconcile *repair, struct turn *turn, uint32
     if (beacon->count >= FILL_LEAST && ours / FILL_RATIO > beacon->count && !purge_was_away(repair->replica, p->digest)) {
         return; /* it has next to nothing, and not because it deleted the rest while it was away: it will ask us for everything */
     }
-    if (ours > FILL_LEAST && beacon->count == 0) {
-        return;
-    }
-    struct session *s = create(repair, turn, peer, 0);
+    struct session *s = ours > FILL_LEAST && beacon->count == 0 ? NULL : create(repair, turn, peer, 0);
     if (s != NULL) {
         begin(s, turn, beacon);
     }
