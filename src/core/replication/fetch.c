@@ -16,6 +16,8 @@
 #define BUSY_TIMES 45
 #define LINE_DEBT_US 500000u
 #define LINE_TURN_US 1000000u /* after this, a line makes room for a source that has none */
+#define LINE_DISTANT_US 20000u /* a line with such a round trip stays open … */
+#define LINE_IDLE_US 20000000u /* … for this long */
 #define LINE_WINDOW_FIRST (32u << 10)
 #define LINE_WINDOW_MAX (4u << 20)
 #define LINE_QUEUE_US 300000u /* answers that are so late, beyond three round trips, show that the link is full */
@@ -115,6 +117,10 @@ static void ask(struct fetch *s, struct turn *turn, struct want_offer *offer)
     struct writer w = writer_of(bytes, sizeof bytes);
     struct store_message_head head = exchange_head(s->exchange, turn, STORE_MESSAGE_FETCH);
     uint32_t size = what->is_event ? offer->source->event_bytes : what->size;
+    if (offer->source->is_idle) {
+        offer->source->is_idle = false;
+        offer->source->heard_at = turn->now;
+    }
     wants_ask(offer, turn->now, size > QUESTION_BYTES ? size : QUESTION_BYTES);
 
     store_message_put_head(&w, &head);
@@ -129,7 +135,7 @@ static void hang_up(struct fetch *s, struct turn *turn, struct want_source *sour
         s->lines--;
     }
     source->stream = 0;
-    source->is_connected = false;
+    source->is_connected = source->is_idle = false;
 }
 
 /* The other holders are asked instead. Whoever offers something again is asked again. */
@@ -156,13 +162,16 @@ static void dial(struct fetch *s, struct turn *turn, struct want_source *source)
 
 static uint64_t line_deadline(const struct turn *turn, const struct want_source *source)
 {
+    if (source->is_idle) {
+        return source->heard_at + LINE_IDLE_US;
+    }
     return links_deadline(turn, source->stream, source->heard_at, turn_ms(turn->options->stream_timeout_ms) + turn->far_us);
 }
 
 static bool is_hopeless(const struct fetch *s, const struct turn *turn, const struct want_source *source)
 {
     if (source->stream != 0) {
-        return line_deadline(turn, source) <= turn->now || source->refusals >= BUSY_TIMES;
+        return (!source->is_idle && line_deadline(turn, source) <= turn->now) || source->refusals >= BUSY_TIMES;
     }
     const struct member *member = holder(s, source->slot);
     return member == NULL || member->identity == NULL || !members_is_living(&s->membership->members, source->slot);
@@ -199,6 +208,26 @@ static void fill_window(struct fetch *s, struct turn *turn, struct want_source *
     }
 }
 
+/* A new connection to a distant holder costs a round trip and TCP's slow start. One line always stays free for other holders. Older members
+ * would count an idle line as an upload. */
+static bool is_worth_keeping(const struct fetch *s, const struct turn *turn, const struct want_source *source)
+{
+    bool is_distant = source->round_trip_us >= LINE_DISTANT_US && s->exchange != NULL;
+    uint32_t peer = is_distant && s->lines < FETCH_LINES ? peers_find_slot(&s->exchange->peers, source->slot) : PEERS_NONE;
+    return peer != PEERS_NONE && s->exchange->peers.list[peer].is_pipelined && turn->now < source->heard_at + LINE_IDLE_US;
+}
+
+/* An empty question tells the holder that its last upload has arrived. */
+static void rest_line(struct fetch *s, struct turn *turn, struct want_source *source)
+{
+    uint8_t bytes[STORE_MESSAGE_HEAD_BYTES + 16];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    struct store_message_head head = exchange_head(s->exchange, turn, STORE_MESSAGE_FETCH);
+    store_message_put_head(&w, &head);
+    links_send(turn, source->stream, writer_bytes(&w));
+    source->is_idle = true;
+}
+
 /* Each connected line asks on, or hangs up. If a line is needed elsewhere, the first that has had its turn stops asking. */
 static void serve_lines(struct fetch *s, struct turn *turn)
 {
@@ -214,9 +243,11 @@ static void serve_lines(struct fetch *s, struct turn *turn)
         } else {
             fill_window(s, turn, source);
         }
-        if (source->awaited_bytes == 0) {
+        if (source->awaited_bytes == 0 && (!is_worth_keeping(s, turn, source) || next_offer(s, turn, source) != NULL)) {
             hang_up(s, turn, source);
             wants_move_last(&s->wants, source);
+        } else if (source->awaited_bytes == 0 && !source->is_idle) {
+            rest_line(s, turn, source);
         }
     }
 }
@@ -283,12 +314,17 @@ bool fetch_on_connected(struct fetch *s, struct turn *turn, uint32_t stream)
     return true;
 }
 
-bool fetch_on_closed(struct fetch *s, struct turn *turn, uint32_t stream)
+static void end_upload(struct fetch *s, uint32_t stream)
 {
-    struct want_source *source = source_of_line(s, stream);
     for (uint32_t i = 0; i < FETCH_UPLOADS; i++) {
         s->uploads[i].stream = s->uploads[i].stream == stream ? 0 : s->uploads[i].stream;
     }
+}
+
+bool fetch_on_closed(struct fetch *s, struct turn *turn, uint32_t stream)
+{
+    struct want_source *source = source_of_line(s, stream);
+    end_upload(s, stream);
     if (source == NULL) {
         return false;
     }
@@ -488,6 +524,7 @@ void fetch_on_fetch(struct fetch *s, struct turn *turn, uint32_t peer, uint32_t 
     if (stream == 0) {
         return; /* an answer would not fit */
     }
+    end_upload(s, stream);
     while (store_message_next_section(&sections, &type, &body)) {
         if ((type != STORE_MESSAGE_IDS && type != STORE_MESSAGE_WANTED_KEYS) || !store_message_next_number(&body, &id)) {
             continue;

@@ -47,7 +47,7 @@ struct want_source {
 
     /* fetch.c keeps these. */
     uint32_t stream; /* 0 = none */
-    bool is_connected;
+    bool is_connected, is_idle;
     uint32_t window, event_bytes, refusals;
     uint64_t dialled_at, heard_at, retry_at, round_trip_us;
 };
