@@ -80,5 +80,9 @@ for wrong in '--seeds 5..1' '--seeds x' '--shard 3/2' '--nodes 1..5' '--faults 9
     [ "$(wc -l <"$work/why")" = 1 ] || fail "$wrong: $(cat "$work/why")"
 done
 
+for seed in 3445 3743; do # the only hub, or a member of another segment, moves without its disk
+    "$program" sim search --hubs --seed $seed
+done
+
 [ -n "${HEARSAY_LONG:-}" ] || exit 0
 "$program" sim search --seeds "$first..$last"
