@@ -9,6 +9,7 @@
 
 #include <dirent.h>
 #include <limits.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static ssize_t read_target(pid_t pid, int fd, char target[PATH_MAX])
@@ -24,6 +25,15 @@ static bool holds(pid_t pid, int lock)
     char ours[PATH_MAX], theirs[PATH_MAX];
     ssize_t size = getsid(pid) == pid ? read_target(pid, 3, theirs) : -1;
     return size > 0 && read_target(getpid(), lock, ours) == size && memcmp(ours, theirs, (size_t)size) == 0;
+}
+
+/* In a container, another agent's lock may have the same name. */
+static bool is_same_file(pid_t pid, int lock)
+{
+    char path[48];
+    struct stat ours, theirs;
+    (void)snprintf(path, sizeof path, "/proc/%d/fd/3", (int)pid);
+    return fstat(lock, &ours) == 0 && stat(path, &theirs) == 0 && ours.st_dev == theirs.st_dev && ours.st_ino == theirs.st_ino;
 }
 
 static uint64_t hash_after_last(const char *command, const char *mark)
@@ -84,7 +94,7 @@ struct lock_holder *lock_holders_find(int lock)
     struct lock_holder *list = NULL;
     for (const struct dirent *entry; (entry = readdir(processes)) != NULL;) {
         pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
-        if (pid > 0 && pid != getpid() && holds(pid, lock)) {
+        if (pid > 0 && pid != getpid() && holds(pid, lock) && is_same_file(pid, lock)) {
             add_if_script(&list, pid);
         }
     }

@@ -10,7 +10,7 @@ import socket
 from pathlib import Path
 
 from scripted import CONTAINER, SAY, SLOW, Host, expect, is_alive, need_containers, play_all, test, words, write_program
-from stage import within
+from stage import Agent, within
 
 NOBODY = 65534
 
@@ -67,6 +67,20 @@ def an_agent_behind_an_init_lets_traps_run(stage):
 def scripts_outlive_an_agent_that_is_not_the_main_process(stage):
     stop_container_with_a_script(stage, """./tini -c 'sleep 999 & "$@" & trap "kill $!" TERM; wait; wait' init""")
     expect("slow", "end")
+
+
+@test
+def a_container_with_the_same_data_path_holds_no_handler_up(stage):
+    a = Host(stage, f"user={SAY}")
+    os.mkdir("data", 0o700)
+    write_program("container", """exec unshare --mount sh -c 'mount -t tmpfs -o mode=700 none data && exec "$HEARSAY" "$@"' sh "$@" """)
+    guest = Agent(stage, "guest", 2, "--data-dir", "data", "--event-handler", f"user={SLOW}").start(program="./container")
+    guest.run("event", "--coalesce=false", "slow")
+    expect("slow")
+
+    a.start().send("next")
+    expect("slow", "next")
+    a.open_gate()
 
 
 need_containers()
