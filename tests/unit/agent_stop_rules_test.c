@@ -32,7 +32,7 @@ static void nothing_loops_and_nothing_is_lost_unreported(void **state)
         bool is_repeat = input & 1, selects_missed = input & 2;
         enum fate fate = stop_rules_fate_if_killed(role, is_repeat, selects_missed);
 
-        bool may_run = !is_repeat && !selects_missed && role < ROLE_SUSPECT;
+        bool may_run = !is_repeat && (role == ROLE_NONE || (role == ROLE_INTERRUPTED && !selects_missed));
         assert_int_equal(fate == FATE_KILLED, may_run);
         assert_int_equal(fate == FATE_LOST, !may_run && role != ROLE_ASKER && !selects_missed);
     }

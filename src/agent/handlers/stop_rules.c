@@ -18,7 +18,7 @@ static const bool waits[OBSTACLES][WORK_KINDS] = {
 static const enum fate fates[ROLES][2][2] = {
     /*                     first run                   repeat                   */
     /*                     plain        selects        plain        selects     */
-    [ROLE_NONE] =        {{FATE_KILLED, FATE_MISSED}, {FATE_LOST,   FATE_MISSED}},
+    [ROLE_NONE] =        {{FATE_KILLED, FATE_KILLED}, {FATE_LOST,   FATE_MISSED}},
     [ROLE_INTERRUPTED] = {{FATE_KILLED, FATE_MISSED}, {FATE_LOST,   FATE_MISSED}},
     [ROLE_SUSPECT] =     {{FATE_LOST,   FATE_MISSED}, {FATE_LOST,   FATE_MISSED}},
     [ROLE_ASKER] =       {{FATE_MISSED, FATE_MISSED}, {FATE_MISSED, FATE_MISSED}},

@@ -86,6 +86,17 @@ def a_handler_that_selects_events_missed_is_not_rerun(stage):
     expect("slow", "events-missed")
 
 
+@test
+def a_crash_repeats_a_script_even_if_its_handler_selects_events_missed(stage):
+    a = Host(stage, f"user,events-missed={SLOW}").start_slow_script()
+    for runs in 1, 2:
+        expect(*["slow"] * runs)
+        a.crash()
+        kill_all_in(stage.work)
+        a.start()
+    expect("slow", "slow", "events-missed")
+
+
 def restart_during(stage, command: str) -> Host:
     write_program(f"{stage.work}/systemctl", SLOW)
     a = Host(stage, f"user=./{command}; true").start_slow_script(**MIXED)
