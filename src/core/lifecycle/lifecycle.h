@@ -13,7 +13,7 @@ struct lifecycle {
     enum phase phase;
     uint64_t since;  /* host time at which the phase began */
     bool has_ticked; /* the host has loaded the node's data, and runs it */
-    bool has_data;   /* the node has written entries in this run, or has items or events; kept up to date only while it is alone */
+    bool has_data;   /* the node has data, and has written in this run if it has keys; kept up to date only while it is alone */
     bool has_tried;  /* it has begun a one-off join before */
     struct belonging belonging;
     char evicted_by[HEARSAY_NAME_MAX + 1];

@@ -23,6 +23,7 @@
 #define LINE_QUEUE_US 300000u /* answers that are so late, beyond three round trips, show that the link is full */
 #define QUESTION_BYTES 1024   /* a question takes at least so much of the window */
 #define DISK_PAUSE_US 10000u
+#define HANDING_OVER_US 1000000u /* a leave does not wait for an upload that has stood still for so long */
 #define FED_US 1000000u
 
 void fetch_init(struct fetch *s, struct membership *membership, struct exchange *exchange, const struct fetch_listener *listener,
@@ -48,7 +49,9 @@ bool fetch_take_offer(struct turn *turn)
 /* A feed carries a writer's values in their order. If it fails, the rounds offer the rest again. */
 static bool comes_by_feed(const struct fetch *s, const struct turn *turn, const struct wanted *what)
 {
-    return turn->now < s->fed_until && what->origin == s->fed.origin && what->hlc > s->fed.hlc && what->size <= FEED_VALUE_MAX && what->how == 0;
+    const struct fed_mark *fed = &s->fed[what->size > FEED_VALUE_SMALL];
+    bool is_expected = turn->now < fed->until && what->origin == fed->last.origin && what->hlc > fed->last.hlc;
+    return is_expected && what->size <= FEED_VALUE_MAX && what->how == 0;
 }
 
 void fetch_on_offer(struct fetch *s, struct turn *turn, uint32_t slot, const struct wanted *what)
@@ -71,8 +74,7 @@ void fetch_on_entry(struct fetch *s, struct turn *turn, uint64_t place, const st
         wants_drop_up_to(&s->wants, turn->memory, w, entry->version.hlc);
     }
     if (is_fed && entry->value.size >= EXCHANGE_PACKET_MAX) {
-        s->fed = entry->version;
-        s->fed_until = turn->now + FED_US;
+        s->fed[entry->value.size > FEED_VALUE_SMALL] = (struct fed_mark){entry->version, turn->now + FED_US};
     }
 }
 
@@ -93,6 +95,9 @@ static uint64_t ready_at(const struct fetch *s, const struct turn *turn, const s
     }
     if (queue != WANTS_URGENT && batches_is_half_full(&s->exchange->replica->batches)) {
         return turn->now + DISK_PAUSE_US;
+    }
+    if (queue != WANTS_REPAIR && source->refuses_only_repair) {
+        return 0;
     }
 
     bool is_paced = queue == WANTS_REPAIR && s->exchange->pace.free_at > source->retry_at + debt_us;
@@ -135,7 +140,7 @@ static void hang_up(struct fetch *s, struct turn *turn, struct want_source *sour
         s->lines--;
     }
     source->stream = 0;
-    source->is_connected = source->is_idle = false;
+    source->is_connected = source->is_idle = source->has_answered = false;
 }
 
 /* The other holders are asked instead. Whoever offers something again is asked again. */
@@ -155,6 +160,7 @@ static void dial(struct fetch *s, struct turn *turn, struct want_source *source)
     }
     if (source->stream == 0) {
         source->retry_at = turn->now + BUSY_US;
+        source->refuses_only_repair = false;
     } else {
         s->lines++;
     }
@@ -328,7 +334,14 @@ bool fetch_on_closed(struct fetch *s, struct turn *turn, uint32_t stream)
     if (source == NULL) {
         return false;
     }
-    give_up_on(s, turn, source);
+    if (source->has_answered) { /* only the connection has failed, so we dial again */
+        hang_up(s, turn, source);
+        for (struct want_offer *offer; (offer = wants_first(source, WANTS_ASKED)) != NULL;) {
+            wants_requeue(offer->want);
+        }
+    } else {
+        give_up_on(s, turn, source);
+    }
     work(s, turn);
     return true;
 }
@@ -378,10 +391,12 @@ static void adapt_window(struct want_source *source, const struct turn *turn, co
         source->event_bytes = size;
     }
     source->refusals = 0;
+    source->has_answered = true;
 }
 
 static void back_off(struct want_source *source, const struct turn *turn, const struct want *w)
 {
+    source->refuses_only_repair = w->what.how == INTAKE_FROM_REPAIR;
     if (w->asked_at >= source->retry_at) { /* the questions of one window count once */
         source->retry_at = turn->now + (source->refusals < 5 ? BUSY_FIRST_US << source->refusals : BUSY_US);
         source->refusals++;
@@ -429,10 +444,11 @@ static bool is_for_repair(const struct fetch *s, const struct entry *entry)
     return entry != NULL && merkle_epoch_of(entry_moment(entry)) <= s->exchange->replica->store.merkle.horizon;
 }
 
-bool fetch_hands_over(const struct fetch *s)
+bool fetch_hands_over(const struct fetch *s, const struct turn *turn)
 {
     for (uint32_t i = 0; i < FETCH_UPLOADS; i++) {
-        if (s->uploads[i].stream != 0 && s->uploads[i].is_own_news) {
+        if (s->uploads[i].stream != 0 && s->uploads[i].is_own_news &&
+            turn->now < turn->links->moved_at(turn->links->context, s->uploads[i].stream) + HANDING_OVER_US + turn->far_us) {
             return true;
         }
     }

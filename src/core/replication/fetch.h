@@ -39,8 +39,10 @@ struct fetch {
     void *context;
     struct wants wants;
     uint32_t lines; /* streams to sources */
-    struct hearsay_entry_version fed; /* of the last large value that a feed has brought */
-    uint64_t fed_until;               /* the feed is expected to bring later values of that writer until then */
+    struct fed_mark { /* one for values up to FEED_VALUE_SMALL, which all feeds carry, and one for larger ones */
+        struct hearsay_entry_version last; /* that a feed has brought */
+        uint64_t until;                    /* the feed is expected to bring later values of that writer until then */
+    } fed[2];
     struct {
         uint64_t id;
         uint32_t stream;
@@ -58,7 +60,7 @@ void fetch_on_offer(struct fetch *s, struct turn *turn, uint32_t slot, const str
 /* This version has arrived whole, so it need not be fetched. is_fed: it came through a feed (feeds.h). */
 void fetch_on_entry(struct fetch *s, struct turn *turn, uint64_t place, const struct hearsay_entry *entry, bool is_fed);
 /* Is a member fetching a fresh write of this node? A leaving node waits for that. */
-bool fetch_hands_over(const struct fetch *s);
+bool fetch_hands_over(const struct fetch *s, const struct turn *turn);
 /* The member holds this large event, which we lack. */
 void fetch_want_event(struct fetch *s, struct turn *turn, uint32_t slot, uint64_t id);
 /* peer: of the store, or PEERS_NONE; only those are given values. */

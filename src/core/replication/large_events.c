@@ -38,7 +38,7 @@ struct large_events_kept {
     struct large_event list[KEPT_MAX]; /* oldest first */
     uint32_t count;
     uint64_t bytes;
-    struct seen seen;
+    struct seen_filter seen;
     struct {
         uint64_t id;
         uint32_t slot;

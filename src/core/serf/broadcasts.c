@@ -32,6 +32,8 @@ void broadcasts_measure_lag(struct broadcasts *b, const struct turn *turn)
     uint64_t lag_us = rumors_oldest_us(turn, RUMOR_EVENT);
     uint64_t until = turn->now + spreading_us(turn) + (lag_us < LAG_KEPT_MAX_US ? lag_us : LAG_KEPT_MAX_US);
     b->measure_at = turn->now + gossip_round_us(turn) / 2;
+
+    /* A longer lag counts at once. A shorter one replaces it only if it would be remembered for clearly longer. */
     if (lag_us >= b->lag_us || until >= b->lag_until + spreading_us(turn)) {
         b->lag_us = lag_us;
         b->lag_until = until;

@@ -11,7 +11,7 @@
 #include "core/turn/turn.h"
 
 struct broadcasts {
-    struct seen seen;
+    struct seen_filter seen;
     uint64_t lag_us, lag_until; /* a message has stayed so long in our queue, and until then others may lag as much */
     uint64_t measure_at;
 };

@@ -298,9 +298,16 @@ bool stream_begin(const struct envelope *e, bool is_outbound, struct buffer *out
 
 bool stream_pack(const struct envelope *e, struct hearsay_bytes message, struct buffer *out)
 {
-    bool has_room_to_grow = message.size <= STREAM_ENCRYPTED_MAX / 2; /* LZW can make random bytes half as long again */
-    bool must_shrink = message.size > STREAM_ENCRYPTED_MAX - 1024;
-    return e->compression && (has_room_to_grow || must_shrink) ? envelope_compress(message, out) : buffer_append(out, message.data, message.size);
+    size_t before = out->size;
+    if (e->compression) {
+        bool is_packed = envelope_compress(message, out);
+        bool has_outgrown = out->size - before > message.size && message.size > STREAM_ENCRYPTED_MAX / 2; /* LZW inflates random bytes */
+        if (!is_packed || !has_outgrown) {
+            return is_packed;
+        }
+        out->size = before;
+    }
+    return buffer_append(out, message.data, message.size);
 }
 
 bool stream_seal_packed(const struct envelope *e, bool is_outbound, struct hearsay_bytes packed, struct buffer *out)
