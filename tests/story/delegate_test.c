@@ -148,6 +148,17 @@ STORY(a_broadcast_from_before_the_join_does_not_come_back)
     expect_each_once(c, 1);
 }
 
+STORY(a_member_that_was_paused_replays_no_old_broadcasts)
+{
+    begin(c, 3, plain);
+    freeze(c, n3);
+    send_numbers(c, n1, 0, 2, 14);
+    advance(c, seconds(42));
+    thaw(c, n3);
+    expect_silence_after(c, seconds(60));
+    expect_each_once(c, 2);
+}
+
 STORY(the_same_bytes_are_a_new_message_after_the_window)
 {
     begin(c, 2, plain);

@@ -8,12 +8,20 @@
 #include "core/turn/recorder.h"
 
 #define PAUSE_MENTIONED_US 30000000u
+#define PAUSE_LONG_US 2000000u
+#define PAUSE_BACKLOG_US 500000u /* the host reads what has piled up within this time */
 
 static void leave_out_pause(struct pauses *p, const struct membership *b, struct turn *turn, uint64_t now)
 {
     uint64_t due = timers_next(turn->timers), attended = now - p->skipped_us;
     uint64_t grace = turn_ms(turn->options->probe_timeout_ms);
-    if (!turn->options->attended_time || due == UINT64_MAX || attended <= due + grace) {
+    if (due == UINT64_MAX || attended <= due + grace) {
+        return;
+    }
+    if (attended > due + PAUSE_LONG_US) {
+        turn->stale_until = now + PAUSE_BACKLOG_US;
+    }
+    if (!turn->options->attended_time) {
         return;
     }
 

@@ -65,5 +65,5 @@ enum broadcast_verdict broadcasts_judge(struct broadcasts *b, struct turn *turn,
         turn->counters->drop_queue_full++;
         return BROADCAST_DELIVER;
     }
-    return BROADCAST_RELAY;
+    return turn->host_now < turn->stale_until && !is_own ? BROADCAST_DELIVER : BROADCAST_RELAY;
 }
