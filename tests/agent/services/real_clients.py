@@ -68,6 +68,12 @@ def requests(url: str, count: int) -> Counter:
     return Counter(done.stdout.split())
 
 
+def has_shares(**expected: int) -> bool:
+    """Shares are exact only over whole rounds of the proxy. One extra request makes each try begin at another point of a round."""
+    requests(PROXY, 1)
+    return requests(PROXY, sum(expected.values())) == expected
+
+
 GLIBC_CLIENT = """
 import socket
 for _ in range(3000):
@@ -96,7 +102,7 @@ def haproxy_gives_the_canary_one_percent(stage: Stage) -> None:
     a = start(stage)
     register_as_in_the_manual(a)
     spawn(stage, "env", "HEARSAY_DNS=127.0.0.1:53", "haproxy", "-db", "-f", ROOT / "examples/haproxy/haproxy.cfg")
-    within("the shares are exact", lambda: requests(PROXY, 200) == {"old": 198, "canary": 2})
+    within("the shares are exact", lambda: has_shares(old=198, canary=2))
 
     a.run("service fail", "old")
     a.run("service fail", "canary")
@@ -121,7 +127,7 @@ def a_client_of_passing_instances_gets_the_standby_after_warnings(stage: Stage) 
 def traefik_ignores_weights_and_standbys_as_the_manual_says(stage: Stage) -> None:
     register_as_in_the_manual(start(stage), "--tag", "traefik.http.routers.web.rule=PathPrefix(`/`)")
     spawn_traefik(stage, "--providers.consulcatalog.endpoint.address=127.0.0.1:8500")
-    within("all get the same share", lambda: requests(PROXY, 30) == dict.fromkeys(BACKENDS, 10))
+    within("all get the same share", lambda: has_shares(old=10, canary=10, spare=10))
 
 
 def traefik_follows_its_keys_with_a_token_for_their_directory(stage: Stage) -> None:
@@ -184,7 +190,7 @@ def serve_behind(stage: Stage, seed: Agent) -> list[Agent]:
     within("both are listed", lambda: counts(stage)[-1:] == ["2"])
 
     spawn(stage, "haproxy", "-W", "-db", "-p", "haproxy.pid", "-f", ROOT / "examples/haproxy/frontend.cfg", "-f", "upstreams.cfg")
-    within("both get requests", lambda: requests(PROXY, 4) == {"old": 2, "canary": 2})
+    within("both get requests", lambda: has_shares(old=2, canary=2))
     return servers
 
 
