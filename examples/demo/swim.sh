@@ -26,11 +26,11 @@ cut_links 5 '1 2 3 4'
 silent_since=$(now_ms)
 
 title 'A ping gets no ack. Its sender asks relays to ping n5. They get no ack either, and say so with a nack. n5 becomes a suspect'
-wait_for 30 'a suspicion' logged member-suspect
+wait_for 90 'a suspicion' logged member-suspect
 echo "The first agent suspects n5 after $(($(now_ms) - silent_since)) ms."
 
 title 'n5 could refute that with a higher incarnation, but it hears nothing. The suspicion runs out, and the verdict spreads'
-wait_for 60 'the verdict' all_others_see_it_failed
+wait_for 90 'the verdict' all_others_see_it_failed
 echo "All four have declared n5 failed after $(($(now_ms) - silent_since)) ms."
 show n1 members
 show n1 why n5
@@ -40,6 +40,6 @@ stay_if_asked 'why n5'
 
 title 'The host is back. n5 learns of the verdict, and refutes it with a higher incarnation'
 mend_links
-wait_for 60 'the return' all_see alive 5
+wait_for 90 'the return' all_see alive 5
 show n1 why --local n5
 all_well

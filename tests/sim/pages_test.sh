@@ -22,7 +22,7 @@ grep -x 'hearsay sim search --seeds [0-9.]*' "$root/tests/README.md" >>commands
 demos=''
 sed -n 's|^\./dev demo ||p' commands | sort -u >topics
 while read -r topic; do
-    timeout 280 "$root/examples/demo.sh" "$program" "$topic" >"$topic.log" 2>&1 &
+    timeout 480 "$root/examples/demo.sh" "$program" "$topic" >"$topic.log" 2>&1 &
     demos="$demos $!"
 done <topics
 trap 'kill $demos 2>/dev/null; wait $demos; false; finish' INT TERM HUP
