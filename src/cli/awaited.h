@@ -27,6 +27,7 @@ struct awaited {
     struct roster roster;
     uint64_t asked_at; /* for the roster */
     json_t *heard;     /* by name: true = it answered, false = it acknowledged */
+    json_t *left_at;   /* by name: when we saw that it had left without an answer */
     size_t answers, living;
 };
 

@@ -260,7 +260,8 @@ def retire_by_query(stage, then: str, **variables: str) -> Host:
     within("b has joined", lambda: b.run("members").count("alive") == 2)
 
     with open("answers", "w") as answers:
-        query = subprocess.Popen([PROGRAM, "query", "--rpc-addr", f"{b.ip}:7373", "--timeout", "90s", "retire"], stdout=answers)
+        query = subprocess.Popen([PROGRAM, "query", "--rpc-addr", f"{b.ip}:7373", "--timeout", "90s", "--node", a.name, "retire"],
+                                 stdout=answers)
     stage.callback(query.kill)
     assert a.process.wait() == 0
     within("the answer arrives", lambda: "retired" in words("answers"))
@@ -270,6 +271,22 @@ def retire_by_query(stage, then: str, **variables: str) -> Host:
 @test
 def a_query_handler_leaves_and_then_answers_under_a_supervisor(stage):
     retire_by_query(stage, "", **MIXED)
+
+
+@test
+def a_query_waits_for_the_slow_answer_of_a_member_that_has_left(stage):
+    retire_by_query(stage, "sleep 1;")
+
+
+@test
+def a_query_ends_if_a_member_leaves_and_never_answers(stage):
+    a = Host(stage, 'query="$HEARSAY" leave >/dev/null').start()
+    b = Agent(stage, "b", 2, "--join", a.ip).start()
+    within("b has joined", lambda: b.run("members").count("alive") == 2)
+
+    command = [PROGRAM, "query", "--rpc-addr", f"{b.ip}:7373", "--timeout", "10m", "--node", a.name, "retire"]
+    assert "Total Responses: 0" in subprocess.check_output(command, text=True, timeout=90)
+    assert a.process.wait() == 0
 
 
 @test
