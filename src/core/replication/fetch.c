@@ -218,7 +218,7 @@ static void fill_window(struct fetch *s, struct turn *turn, struct want_source *
  * would count an idle line as an upload. */
 static bool is_worth_keeping(const struct fetch *s, const struct turn *turn, const struct want_source *source)
 {
-    bool is_distant = source->round_trip_us >= LINE_DISTANT_US && s->exchange != NULL;
+    bool is_distant = source->has_answered && source->round_trip_us >= LINE_DISTANT_US && s->exchange != NULL;
     uint32_t peer = is_distant && s->lines < FETCH_LINES ? peers_find_slot(&s->exchange->peers, source->slot) : PEERS_NONE;
     return peer != PEERS_NONE && s->exchange->peers.list[peer].is_pipelined && turn->now < source->heard_at + LINE_IDLE_US;
 }
