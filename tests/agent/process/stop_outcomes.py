@@ -188,6 +188,13 @@ def the_timeout_ends_an_orphan_but_not_its_servers(stage):
 
 
 @test
+def the_timeout_spares_the_logger_and_the_background_function_of_bash(stage):
+    script = ("exec > >(exec ./worker daemons); job() { echo $BASHPID >>daemons; while sleep 1; do :; done; }; "
+              "job & ./worker scripts; true")
+    outlive_the_timeout(stage, f"bash -c '{script}'", 2, Host.crash, data_dir=None)
+
+
+@test
 def the_timeout_ends_a_stubborn_orphan_after_a_crash(stage):
     outlive_the_timeout(stage, "./worker daemons & trap '' TERM; ./worker scripts; true", 1, Host.crash, data_dir=None)
 
