@@ -110,6 +110,7 @@ static void announce_as(unsigned member, uint64_t id, enum store_message_kind ki
     struct writer w = begin_message(bytes, sizeof bytes, kind);
     store_message_put_numbers(&w, STORE_MESSAGE_ITEMS, &id, 1);
     say(member, writer_bytes(&w));
+    wait(0);
 }
 
 static void announce(unsigned member, uint64_t id)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * A message on a stream may end that stream: its time is up, and what is heard makes the node look after its streams. The message is heard
- * to its end nevertheless, and the node goes on with another stream.
+ * A message arrives on a fetch line whose time is just up. It is heard to its end, and all that it offers is fetched.
  */
 #include <stdarg.h>
 #include <stddef.h>
@@ -55,6 +54,7 @@ static int start_fetching(void **state)
     put_offers(&w, keys, 1);
     neighbour_says(&play, 2, writer_bytes(&w));
     neighbours_take(&play);
+    neighbours_wait(&play, 0);
     assert_int_not_equal(opened, 0);
     fetching = opened;
     hearsay_stream_connected(play.node, play.now, fetching);
@@ -72,15 +72,20 @@ static int tear_down(void **state)
     return 0;
 }
 
-/* Says it on the stream that this ends. */
-static void say_last_words(const struct writer *message)
+/* Says it on the late stream, and then answers until the node has nothing more to fetch. The last answer ends the stream while it is read.
+ */
+static void say_last_words(const struct writer *message, unsigned questions)
 {
-    uint32_t before = opened;
     assert_false(message->is_full);
     neighbour_writes_frame(&play, fetching, writer_bytes(message));
-    neighbours_take(&play);
+    for (unsigned i = 0; i < questions; i++) {
+        uint8_t bytes[64];
+        struct writer answer = neighbours_begin(&play, bytes, sizeof bytes, STORE_MESSAGE_ITEM);
+        assert_false(has_ended);
+        neighbour_writes_frame(&play, fetching, writer_bytes(&answer));
+        neighbours_take(&play);
+    }
     assert_true(has_ended);
-    assert_int_not_equal(opened, before); /* what was offered is fetched on another */
 }
 
 static void an_announcement_is_heard_to_its_end(void **state)
@@ -93,7 +98,7 @@ static void an_announcement_is_heard_to_its_end(void **state)
     }
     struct writer w = neighbours_begin(&play, bytes, sizeof bytes, STORE_MESSAGE_ANNOUNCE);
     store_message_put_numbers(&w, STORE_MESSAGE_ITEMS, ids, 16000);
-    say_last_words(&w);
+    say_last_words(&w, 1025);
 }
 
 static void offers_are_heard_to_their_end(void **state)
@@ -103,7 +108,7 @@ static void offers_are_heard_to_their_end(void **state)
     (void)state;
     struct writer w = neighbours_begin(&play, bytes, sizeof bytes, STORE_MESSAGE_PUSH);
     put_offers(&w, keys, 3);
-    say_last_words(&w);
+    say_last_words(&w, 4);
 }
 
 static void an_offer_in_place_of_the_value_is_heard_to_its_end(void **state)
@@ -113,7 +118,7 @@ static void an_offer_in_place_of_the_value_is_heard_to_its_end(void **state)
     (void)state;
     struct writer w = neighbours_begin(&play, bytes, sizeof bytes, STORE_MESSAGE_ITEM);
     put_offers(&w, keys, 2);
-    say_last_words(&w);
+    say_last_words(&w, 2);
 }
 
 static void a_question_of_repair_is_heard_to_its_end(void **state)
@@ -125,7 +130,7 @@ static void a_question_of_repair_is_heard_to_its_end(void **state)
     store_message_put_session(&w, &(struct store_message_session){.sequence = 1, .epoch = 1, .salt = 1});
     put_offers(&w, keys, 1);
     store_message_put_range(&w, &(struct store_message_range){0, UINT64_MAX, 1000});
-    say_last_words(&w);
+    say_last_words(&w, 2);
 }
 
 int main(void)
