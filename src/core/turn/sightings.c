@@ -173,6 +173,7 @@ static void sight_note(struct sightings *s, uint64_t now, const char *name, cons
         sight_pause(open_dossier(s, name), now, cause->own_pause_ms);
     } else if (cause->reason == HEARSAY_BECAUSE_PROBE_FAILED && cause->probe.stream != HEARSAY_PATH_ANSWERED) {
         sightings_add(s, now, SIGHTING_SILENT, name);
+        forget_sighting(find_dossier(s, name), SIGHTING_RELAYED); /* the detector counts anew, so no later note would end it */
     } else if (cause->reason == HEARSAY_BECAUSE_RELAYED) {
         sightings_add(s, now, SIGHTING_RELAYED, name);
     } else if (cause->reason == HEARSAY_BECAUSE_ANSWERED) {
