@@ -42,7 +42,7 @@ static int start(void **state)
     return 0;
 }
 
-static int stop(void **state)
+static int tear_down(void **state)
 {
     (void)state;
     return !neighbours_stop(&hub.world);
@@ -90,7 +90,7 @@ static void a_member_speaks_only_for_itself(void **state)
 static void a_hub_needs_its_tag_and_enforced_encryption(void **state)
 {
     for (unsigned lack = 0; lack < 4; lack++) {
-        assert_int_equal(stop(state), 0);
+        assert_int_equal(tear_down(state), 0);
         hub_lines_init(&hub);
         hub.world.options.tag_count = lack != 0;
         hub.world.options.key_count = lack != 1;
@@ -143,7 +143,7 @@ static void lines_of_unknown_members_are_bounded_and_expire(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, start, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(cells_reach_only_members_that_have_dialled_in),
         TEST(a_line_without_the_token_takes_no_route),
