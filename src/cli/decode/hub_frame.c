@@ -11,7 +11,7 @@
 static const char *const kind_names[HUB_KINDS] = {
     [HUB_HELLO] = "hub-hello",    [HUB_WELCOME] = "hub-welcome", [HUB_ATTACH] = "hub-attach",     [HUB_ATTACH_HUB] = "hub-attach-hub",
     [HUB_BEAT] = "hub-heartbeat", [HUB_BEHIND] = "hub-route",    [HUB_DATAGRAM] = "hub-datagram", [HUB_OPEN] = "hub-open",
-    [HUB_BYTES] = "hub-bytes",    [HUB_END] = "hub-end",
+    [HUB_BYTES] = "hub-bytes",    [HUB_END] = "hub-end",         [HUB_INVITE] = "hub-invite",
 };
 
 static void add_if(struct hearsay_dissection *d, bool is_there, struct hearsay_field field)

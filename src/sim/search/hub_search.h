@@ -11,8 +11,6 @@
 
 /* Amends a complete draft. */
 void hub_search_draw(uint64_t seed, struct search_draft *draft);
-/* Restarts each member that takes all its hubs for another cluster, as its operator would have to. */
-void hub_search_restart_strays(struct cluster *cluster, struct checkers *checkers);
 /* A hub of a healthy cluster crashes, loses power or freezes. It runs again afterwards. */
 void hub_search_expect_failover(struct cluster *cluster, struct checkers *checkers);
 

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Brings a hub and its members together again after their lists have lost all common ground. That happens when a hub restarts without its
+ * disk and a newcomer joins it first, or when most addresses change at once. The two then take each other for different clusters
+ * (streams/cluster_check.h). In a full mesh another member would join them up, but behind a hub there is no other way in.
+ */
+#include "core/hubs/hub_parts.h"
+
+#include "core/streams/answers.h"
+#include "core/streams/conversations.h"
+
+#define REUNION_CHECK_US 5000000u
+
+/* The first check waits for a beat, because gossip about a newcomer may still be under way. */
+void reunion_on_attach(struct caller *caller, const struct turn *turn, struct hearsay_bytes name)
+{
+    *caller = (struct caller){.check_at = turn->now + uplinks_beat_us(turn)};
+    if (bytes_are_name(name)) {
+        bytes_copy(caller->name, name.data, name.size);
+    }
+}
+
+static bool may_meet_members(const struct hubs *h, const struct turn *turn)
+{
+    return !h->members->is_leaving && !lifecycle_is_closed(turn->lifecycle);
+}
+
+/* Whoever has dialled us by our name and with our key belongs to us. One join brings a whole list, so one invitation a beat is enough. */
+bool reunion_is_due(struct hubs *h, const struct turn *turn, struct caller *caller, const struct hearsay_address *address)
+{
+    if (turn->now < caller->check_at || turn->now < h->invite_at || !may_meet_members(h, turn)) {
+        return false;
+    }
+
+    uint32_t slot = members_find(h->members, bytes_of_string(caller->name));
+    caller->check_at = turn->now + REUNION_CHECK_US;
+    if (slot != MEMBERS_NONE && members_is_living(h->members, slot) && address_same_place(members_address(h->members, slot), address)) {
+        return false;
+    }
+
+    h->invite_at = turn->now + uplinks_beat_us(turn);
+    return true;
+}
+
+static void on_reunion_connected(struct streams *s, struct turn *turn, struct conversation *c)
+{
+    answers_open_exchange(s, turn, c, ANSWERS_JOIN);
+}
+
+static void on_reunion_list(struct streams *s, struct turn *turn, struct conversation *c, const struct push_pull *theirs)
+{
+    (void)answers_merge_asked(s, turn, c, theirs, HEARSAY_BECAUSE_PUSH_PULL, USER_STATE_USUAL);
+    conversation_drop(s, turn, c, true);
+}
+
+void reunion_on_invitation(struct hubs *h, struct turn *turn, const struct uplink *u)
+{
+    static const struct purpose reuniting = {.on_connected = on_reunion_connected, .on_list = on_reunion_list};
+    if (may_meet_members(h, turn) && conversation_find(h->streams, h->reunion) == NULL) {
+        h->reunion = conversation_start(h->streams, turn, &reuniting, u->hub);
+    }
+}
+
+/* A member that reaches none of its hubs gets no invitation. It trusts a seed that has the key, whoever had that address before. */
+void reunion_trust_seed(struct hubs *h, const struct turn *turn, uint32_t stream)
+{
+    struct conversation *c = conversation_find(h->streams, stream);
+    const struct uplink *u = uplinks_attached(h);
+    bool has_lost_hubs = h->uplinks[0].hub != NULL && (u == NULL || !uplink_works(u, turn));
+    if (c != NULL && c->ticket != 0 && has_lost_hubs) {
+        pool_release(h->streams->pool, c->target);
+        c->target = NULL;
+    }
+}
