@@ -5,6 +5,7 @@
  */
 #include "model.h"
 
+#include "core/compare/comparison.h"
 #include "core/compare/sums.h"
 #include "tests/input/property.h"
 #include "tests/lib/allocator_counting.h"
@@ -98,6 +99,7 @@ static hearsay_err talk(struct rng *rng, bool damages)
         struct side *s = &sides[i];
         if (step.type == HEARSAY_STEP_SEND) {
             err = carry(rng, step.bytes, &sides[1 - i], damages);
+            comparison_adapt_width(s->comparison, true);
             idle = 0;
         } else if (step.type == HEARSAY_STEP_LIST) {
             HOLDS(range_has(s->range, step.range.first) && range_has(s->range, step.range.last), "listings stay in the range");
@@ -145,6 +147,23 @@ static void check_found(const struct side *s, const struct side *other)
 static void both_sides_learn_exactly_the_differences(struct rng *rng)
 {
     begin_any(rng);
+    GIVES(talk(rng, false), HEARSAY_OK);
+    check_found(&sides[0], &sides[1]);
+    check_found(&sides[1], &sides[0]);
+    end();
+}
+
+/* Only large tables fill a wide turn. */
+static void wide_turns_find_the_same_differences(struct rng *rng)
+{
+    if (rng_below(rng, 40) == 0) {
+        begin(rng, 100000 + rng_below(rng, 400000), UINT64_MAX, true);
+    } else {
+        begin_any(rng);
+    }
+    comparison_allow_wide_turns(sides[0].comparison);
+    comparison_allow_wide_turns(sides[1].comparison);
+
     GIVES(talk(rng, false), HEARSAY_OK);
     check_found(&sides[0], &sides[1]);
     check_found(&sides[1], &sides[0]);
@@ -286,6 +305,7 @@ int main(int argc, char **argv)
 {
     static const struct property properties[] = {
         {"both sides learn exactly the differences", both_sides_learn_exactly_the_differences},
+        {"wide turns find the same differences", wide_turns_find_the_same_differences},
         {"damaged messages do no harm", damaged_messages_do_no_harm},
         {"a failed allocation is reported", a_failed_allocation_is_reported},
         {"saved sums load unless they are damaged", saved_sums_load_unless_they_are_damaged},

@@ -265,6 +265,21 @@ STORY(rows_fill_a_distant_link)
     expect_copy_within(c, seconds(5), 1000, 20000, 12500000);
 }
 
+STORY(scattered_differences_cross_a_distant_link_in_few_turns)
+{
+    prepare(c, 2, 200000, UINT64_MAX);
+    start(c, 2);
+    latency(c, ms(50), 0);
+    for (struct program *p = programs; p < programs + program_count; p++) {
+        fill(p);
+        for (size_t key = (size_t)(p - programs); key < truth.keys; key += 40) {
+            p->table.versions[key] = 0;
+        }
+        open_set(p);
+    }
+    expect_equal_within(c, seconds(10));
+}
+
 STORY(a_large_row_crosses_a_slow_link)
 {
     expect_copy_within(c, seconds(20), 1, 1000000, 75000);

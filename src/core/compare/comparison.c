@@ -10,7 +10,11 @@
 
 #define LEVELS 17
 #define TURN_NODES 128 /* one message describes at most so many nodes; the largest answer then fits into COMPARE_MESSAGE_MAX */
-#define BACKLOG_BYTES (sizeof(uint64_t) * 64 * TURN_NODES) /* for each level: twice what a correct peer can cause */
+/* Wide turns have more nodes. They fit because they put off the rest of their work beyond these numbers of rows and bytes. */
+#define WIDE_NODES 2048
+#define WIDE_UNMATCHED 32768
+#define WIDE_BYTES (COMPARE_MESSAGE_MAX / 2)
+#define BACKLOG_BYTES (sizeof(uint64_t) * 64) /* for each level and node of a turn: twice what a correct peer can cause */
 #define FOUND_AT_ONCE 1024
 
 enum comparison_phase { COMPARISON_RECEIVES, COMPARISON_ANSWERS, COMPARISON_DESCRIBES, COMPARISON_SENDS, COMPARISON_IS_DONE };
@@ -22,6 +26,7 @@ struct hearsay_comparison {
     enum comparison_phase phase;
     hearsay_err err; /* the first error ends the comparison */
     bool is_first, is_greeted;
+    unsigned width, width_max;     /* the nodes that our next turn may describe, and that any turn may */
     struct buffer backlog[LEVELS]; /* by level: the indexes of nodes that we have to describe */
     uint8_t their_depth;           /* the peer's backlog_depth */
 
@@ -66,7 +71,7 @@ static uint8_t backlog_depth(const struct hearsay_comparison *c)
 static void add_to_backlog(struct hearsay_comparison *c, struct walk_node node)
 {
     struct buffer *level = &c->backlog[node.level / 4];
-    if (!range_is_empty(row_tree_range(&c->tree, node)) && require(c, level->size < BACKLOG_BYTES, HEARSAY_ERR_MALFORMED)) {
+    if (!range_is_empty(row_tree_range(&c->tree, node)) && require(c, level->size < BACKLOG_BYTES * c->width_max, HEARSAY_ERR_MALFORMED)) {
         extend(c, level, &node.index, sizeof node.index);
     }
 }
@@ -163,7 +168,7 @@ static void on_children(struct hearsay_comparison *c, struct walk_node node, con
 {
     uint16_t differing;
     if (walk_compare_children(&c->walk, node, item->bitmap, item->digests, &differing) &&
-        require(c, ++c->children_heard <= 2 * TURN_NODES, HEARSAY_ERR_MALFORMED)) {
+        require(c, ++c->children_heard <= 2 * c->width_max, HEARSAY_ERR_MALFORMED)) {
         for (unsigned i = 16; i-- > 0;) { /* the backlog is a stack, and programs list faster in rising order */
             if ((differing >> i & 1) != 0) {
                 add_to_backlog(c, walk_child(node, i));
@@ -174,9 +179,14 @@ static void on_children(struct hearsay_comparison *c, struct walk_node node, con
 
 static void on_prints(struct hearsay_comparison *c, struct walk_node node, const struct compare_item *item)
 {
+    if (c->width_max == WIDE_NODES && c->unmatched_sent >= WIDE_UNMATCHED) {
+        add_to_backlog(c, node);
+        return;
+    }
+
     struct walk_view own;
     enum walk_form form = walk_list(&c->walk, node, &own);
-    if (form == WALK_WAITS || !require(c, ++c->prints_heard <= TURN_NODES, HEARSAY_ERR_MALFORMED)) {
+    if (form == WALK_WAITS || !require(c, ++c->prints_heard <= c->width_max, HEARSAY_ERR_MALFORMED)) {
         return;
     }
 
@@ -279,7 +289,8 @@ static void answer_next_item(struct hearsay_comparison *c)
 static void describe_next_node(struct hearsay_comparison *c)
 {
     uint8_t depth = backlog_depth(c);
-    if (depth == 0 || depth < c->their_depth || c->described == TURN_NODES) {
+    bool is_full = c->described >= (c->out.size < WIDE_BYTES ? c->width : TURN_NODES);
+    if (depth == 0 || depth < c->their_depth || is_full) {
         c->phase = COMPARISON_SENDS;
         return;
     }
@@ -395,6 +406,20 @@ bool comparison_is_done(const struct hearsay_comparison *c)
     return c->phase == COMPARISON_IS_DONE;
 }
 
+void comparison_allow_wide_turns(struct hearsay_comparison *c)
+{
+    c->width_max = WIDE_NODES;
+}
+
+void comparison_adapt_width(struct hearsay_comparison *c, bool was_quick)
+{
+    if (was_quick && c->described == c->width && c->width < c->width_max) {
+        c->width *= 2;
+    } else if (!was_quick && c->width > TURN_NODES) {
+        c->width /= 2;
+    }
+}
+
 static bool can_work(const struct hearsay_comparison *c)
 {
     bool is_our_turn = c->phase == COMPARISON_ANSWERS || c->phase == COMPARISON_DESCRIBES;
@@ -455,6 +480,7 @@ hearsay_err hearsay_comparison_create(const struct hearsay_sums *sums, struct he
     c->tree.range = range_common(range, sums->range);
     c->walk = row_tree_walk(&c->tree, salt);
     c->is_first = is_first;
+    c->width = c->width_max = TURN_NODES;
 
     for (size_t i = 0; i < LEVELS; i++) {
         buffer_init(&c->backlog[i], &c->memory);

@@ -21,4 +21,9 @@ struct row_scan *comparison_scan(struct hearsay_comparison *c);
 bool comparison_is_stale(const struct hearsay_comparison *c, struct hearsay_range *range);
 bool comparison_is_done(const struct hearsay_comparison *c);
 
+/* Wide turns save round trips. Both sides must allow them before they receive a message. */
+void comparison_allow_wide_turns(struct hearsay_comparison *c);
+/* After HEARSAY_STEP_SEND. Turns grow only while they are quick, so that a slow program does not seem to hang. */
+void comparison_adapt_width(struct hearsay_comparison *c, bool was_quick);
+
 #endif

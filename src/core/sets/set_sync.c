@@ -14,7 +14,8 @@
 #define SYNCS_OF_MEMBER_MAX 4 /* so that a slow member with many sets leaves room for others */
 #define EXCLUSIVE_US 500000U  /* no other sync of the set begins for this long after one has begun or brought rows */
 #define CALL_AGAIN_US 100000U
-#define STEPS_AT_ONCE 2 /* steps in one instant; this bounds the work for a peer that does not wait for answers */
+#define STEPS_AT_ONCE 2         /* steps in one instant; this bounds the work for a peer that does not wait for answers */
+#define QUICK_TURNS_US 2000000u /* for one turn of each side */
 #define KEEPALIVE_US 2000000u
 #define SILENCE_US 10000000u        /* a sync ends after this long without any message */
 #define REQUEST_US 60000000u        /* the longest wait for one answer of our program */
@@ -23,7 +24,7 @@
 #define ROWS_AHEAD 32               /* messages of rows that may wait to be merged … */
 #define ROWS_AHEAD_BYTES (2u << 20) /* … as long as they hold less than this */
 
-static const uint8_t sync_flags = SET_MESSAGE_QUEUES_ROWS;
+static const uint8_t sync_flags = SET_MESSAGE_QUEUES_ROWS | SET_MESSAGE_WIDE_TURNS;
 
 enum sync_state { SYNC_DIALS, SYNC_WORKS, SYNC_ASKS, SYNC_LISTENS, SYNC_AWAITS_MERGE };
 
@@ -40,7 +41,7 @@ struct set_sync {
     bool is_after_proof; /* we had already been in sync with the holder in this round when it began */
     bool has_sent_flaw;
     unsigned flaws_heard;
-    uint64_t heard_at, sent_at, moved_at, exclusive_until;
+    uint64_t heard_at, sent_at, moved_at, turned_at, exclusive_until;
     unsigned steps; /* how many it has taken at the instant moved_at */
 
     struct hearsay_comparison *comparison;
@@ -235,6 +236,8 @@ static bool compare_further(struct set_sync *s, struct turn *turn)
 
     switch (next.type) {
     case HEARSAY_STEP_SEND:
+        comparison_adapt_width(s->comparison, turn->now - s->turned_at < QUICK_TURNS_US);
+        s->turned_at = turn->now;
         return send_in_sync(s, turn, (struct set_message){SET_MESSAGE_STEP, .body = next.bytes});
     case HEARSAY_STEP_RECEIVE:
         s->state = SYNC_LISTENS;
@@ -456,7 +459,11 @@ static bool is_in_turn(const struct set_sync *s, enum set_message_kind kind)
 
 static void hear_greeting(struct set_sync *s, const struct set_message *m)
 {
-    s->peer_queues_rows = m->body.size > 0 && (m->body.data[0] & SET_MESSAGE_QUEUES_ROWS) != 0;
+    uint8_t flags = m->body.size > 0 ? m->body.data[0] : 0;
+    s->peer_queues_rows = (flags & SET_MESSAGE_QUEUES_ROWS) != 0;
+    if ((flags & SET_MESSAGE_WIDE_TURNS) != 0) {
+        comparison_allow_wide_turns(s->comparison);
+    }
     if (m->cut < s->cut) {
         s->cut = m->cut;
     }
