@@ -57,7 +57,11 @@ cluster 'damaged ruler'
 notes ring-unread '^note +some instances were not checked' "$net.1"
 
 cluster "instance ring w-3 $net.3 100 ACTIVE" "instance distributor w-3 $net.3 100 ACTIVE"
-expect 1 'also unhealthy in the ring collectors/distributor' "$net.1"
+for ring in ring distributor; do
+    finds ring-unhealthy "^problem +w-3 is unhealthy in the ring collectors/$ring:" "$net.1"
+done
+expect 1 'w-3 is unhealthy in the ring collectors/distributor too' --all=false "$net.1"
+[ "$(grep -c '^problem' "$work/out")" = 1 ] || fail 'one dead pod is several paragraphs'
 has_line "$work/out" ': 1 finding$' || fail 'one dead pod is several findings'
 cluster "instance ruler w-1 $net.9 3 ACTIVE" "instance ruler w-2 $net.9 3 ACTIVE"
 finds ring-address "^problem +several instances have the address $net.9:9095" "$net.1"

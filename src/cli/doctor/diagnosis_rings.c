@@ -119,7 +119,7 @@ static const char *remedy_for(const struct rings *rings, const struct ring_entry
     return rings_is_running(rings, e) ? runs : gone;
 }
 
-static void say_unhealthy(const struct judge *j, const struct ring_entry *e, struct findings *f)
+static struct finding *say_unhealthy(const struct judge *j, const struct ring_entry *e, struct findings *f)
 {
     const struct dskit_instance *instance = &e->instance;
     const char *member = rings_member(j->rings, e);
@@ -140,9 +140,10 @@ static void say_unhealthy(const struct judge *j, const struct ring_entry *e, str
     if (j->timeout_s == 0) {
         finding_show(one, "this assumes a timeout of %lld s; give the product's own with --heartbeat-timeout", (long long)timeout_of(j, e));
     }
+    return one;
 }
 
-/* A pod is in several rings, and gets one finding. */
+/* A pod is in several rings, and people read one paragraph about it. Programs get a finding for each ring. */
 static void say_all_unhealthy(const struct judge *j, struct findings *f)
 {
     json_t *findings = must(json_object()); /* their indexes, by instance */
@@ -155,10 +156,10 @@ static void say_all_unhealthy(const struct judge *j, struct findings *f)
         const json_t *index = json_object_get(findings, e->instance.name);
         if (index == NULL) {
             json_object_set_new_nocheck(findings, e->instance.name, json_integer((json_int_t)f->count));
-            say_unhealthy(j, e, f);
         } else {
-            finding_show(&f->at[json_integer_value(index)], "it is also unhealthy in the ring %s", e->ring);
+            finding_show(&f->at[json_integer_value(index)], "%s is unhealthy in the ring %s too", e->instance.name, e->ring);
         }
+        say_unhealthy(j, e, f)->is_repeat = index != NULL;
     }
     json_decref(findings);
 }

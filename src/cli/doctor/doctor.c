@@ -72,7 +72,7 @@ static void print_text(struct census *c, const struct findings *f, const json_t 
         serious += severity_of(f, i) != FINDING_NOTE;
     }
     for (size_t i = 0; i < f->count; i++) {
-        serious += f->at[i].severity != FINDING_NOTE && f->at[i].incident < 0;
+        serious += f->at[i].severity != FINDING_NOTE && f->at[i].incident < 0 && !f->at[i].is_repeat;
     }
     const char *headline = diagnosis_headline(f, incidents);
     if (serious == 0 && seen > 0 && headline != NULL) {
@@ -92,7 +92,7 @@ static void print_text(struct census *c, const struct findings *f, const json_t 
         }
     }
     for (size_t i = 0; i < f->count; i++) {
-        if (is_whole || f->at[i].incident < 0) {
+        if (is_whole || (f->at[i].incident < 0 && !f->at[i].is_repeat)) {
             finding_print(&f->at[i], isatty(STDOUT_FILENO));
         }
     }

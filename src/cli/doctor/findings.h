@@ -22,6 +22,7 @@ struct finding {
     struct words about;    /* the names of the members at which doctor has seen it */
     const struct shared_problem *report; /* or the problem that members report */
     int incident;                        /* the index of the one that explains it, or -1 */
+    bool is_repeat;                      /* an earlier finding mentions it, so only JSON and --all show it */
 };
 
 struct findings {
