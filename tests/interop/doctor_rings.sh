@@ -80,6 +80,10 @@ for first in 3 100; do
     pods mimir $first 118
     expect 0 'they agree' "$net.1"
 done
+pods mimir =3 =65
+says 0 'they agree' "$net.1" || ! has_line "$work/out" 'is unhealthy' || fail 'one fresh heartbeat is taken for a short period'
+pods mimir 3 =65
+expect 1 'assumes a timeout of 60 s' "$net.1"
 pods mimir 3 140
 expect 1 'mimir-2 is unhealthy' "$net.1"
 pods mimir 100 700

@@ -9,7 +9,8 @@
 /* Neither the period of the heartbeats nor their timeout is on the wire. */
 #define TIMEOUT_S 60       /* dskit's default */
 #define FRESH_S 20         /* the default periods are 5 s and 15 s */
-#define LONG_PERIOD_S 135  /* Mimir's Helm chart sets 2 min, and gossip takes some seconds */
+#define SHORT_STEP_S 50    /* with Mimir's Helm chart, two heartbeats lie at least a minute apart */
+#define LONG_PERIOD_S 135  /* that chart gives ingesters 2 min, and gossip takes some seconds */
 #define LONG_TIMEOUT_S 600 /* that chart's timeout */
 
 enum { LOKI, MIMIR, TEMPO, OWNERS };
@@ -28,6 +29,7 @@ struct judge {
     int64_t timeout_s; /* the user's, or 0 */
     unsigned owner;    /* OWNERS if unknown */
     json_t *votes;     /* by ring: its running instances with a fresh heartbeat, minus the other running ones */
+    json_t *steps;     /* the same for a heartbeat that has made a short step since an earlier look */
     int64_t offset_s;  /* by which this computer's clock seems to be ahead of the instances' */
 };
 
@@ -36,7 +38,8 @@ static bool is_fresh(const struct judge *j, const struct ring_entry *e)
     return rings_age_s(e) - j->offset_s <= FRESH_S;
 }
 
-/* Fresh heartbeats of most instances show a short period. For Mimir they may also mean that the pods started together. */
+/* Fresh heartbeats of most instances show a short period. For Mimir they may also mean that the pods started together, so there
+ * the others must have sent further heartbeats while this instance sent none. */
 static int64_t timeout_of(const struct judge *j, const struct ring_entry *e)
 {
     if (j->timeout_s > 0) {
@@ -48,7 +51,14 @@ static int64_t timeout_of(const struct judge *j, const struct ring_entry *e)
     if (json_integer_value(json_object_get(j->votes, e->ring)) < 0) {
         return LONG_TIMEOUT_S;
     }
-    return j->owner == MIMIR ? LONG_PERIOD_S : TIMEOUT_S;
+
+    bool is_left_behind = e->earlier_s == e->instance.heartbeat_s && json_integer_value(json_object_get(j->steps, e->ring)) >= 0;
+    return j->owner == MIMIR && !is_left_behind ? LONG_PERIOD_S : TIMEOUT_S;
+}
+
+static void vote(json_t *votes, const char *ring, bool is_for)
+{
+    json_object_set_new_nocheck(votes, ring, json_integer(json_integer_value(json_object_get(votes, ring)) + (is_for ? 1 : -1)));
 }
 
 static void count_votes(struct judge *j)
@@ -56,8 +66,9 @@ static void count_votes(struct judge *j)
     for (size_t i = 0; i < j->rings->count; i++) {
         const struct ring_entry *e = &j->rings->at[i];
         if (e->instance.state != DSKIT_LEFT && rings_is_running(j->rings, e)) {
-            json_int_t votes = json_integer_value(json_object_get(j->votes, e->ring));
-            json_object_set_new_nocheck(j->votes, e->ring, json_integer(votes + (is_fresh(j, e) ? 1 : -1)));
+            int64_t step_s = e->instance.heartbeat_s - e->earlier_s;
+            vote(j->votes, e->ring, is_fresh(j, e));
+            vote(j->steps, e->ring, step_s > 0 && step_s <= SHORT_STEP_S);
         }
     }
 }
@@ -103,6 +114,17 @@ static void find_offset(struct judge *j, struct findings *f)
                      are_old ? "back: this computer's clock is ahead, or the instances send none"
                              : "ahead: this computer's clock is behind");
     }
+}
+
+static bool may_one_hang(const struct judge *j)
+{
+    for (size_t i = 0; i < j->rings->count && j->timeout_s == 0; i++) {
+        const struct ring_entry *e = &j->rings->at[i];
+        if (is_live(j, e) && timeout_of(j, e) == LONG_PERIOD_S && rings_age_s(e) - j->offset_s > TIMEOUT_S) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static const char *remedy_for(const struct rings *rings, const struct ring_entry *e)
@@ -308,9 +330,10 @@ static void say_merged(const struct judge *j, struct findings *f)
     }
 }
 
-void diagnosis_of_rings(const struct rings *rings, int64_t timeout_s, struct findings *f)
+bool diagnosis_of_rings(const struct rings *rings, int64_t timeout_s, struct findings *f)
 {
-    struct judge j = {.rings = rings, .timeout_s = timeout_s, .owner = owner_of_all(rings), .votes = must(json_object())};
+    struct judge j = {
+        .rings = rings, .timeout_s = timeout_s, .owner = owner_of_all(rings), .votes = must(json_object()), .steps = must(json_object())};
     find_offset(&j, f);
     count_votes(&j);
 
@@ -318,11 +341,14 @@ void diagnosis_of_rings(const struct rings *rings, int64_t timeout_s, struct fin
     say_shared_addresses(&j, f);
     say_all_unhealthy(&j, f);
     say_stale_copies(&j, f);
+    bool is_in_doubt = may_one_hang(&j);
     json_decref(j.votes);
+    json_decref(j.steps);
 
     if (rings->is_partial) {
         findings_add(f, FINDING_NOTE, "ring-unread", "Look at the product's ring page.",
                      "some instances were not checked: a ring is damaged, has more than %u MiB, or the rings have more than %d instances",
                      DSKIT_RING_BYTES_MAX >> 20U, RINGS_INSTANCES_MAX);
     }
+    return is_in_doubt;
 }

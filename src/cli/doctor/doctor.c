@@ -23,8 +23,9 @@
 #define PING_WAIT_MS 400
 #define PING_GAP_MS 250
 #define ROUNDS 4 /* at most, a fifth of the timeout or a second apart */
+#define HEARTBEAT_PAUSES 20 /* so many such pauses outlast Mimir's default period of 15 s */
 
-enum { DOCTOR_HEALTHY = 0, DOCTOR_FINDINGS = 1, DOCTOR_BLIND = 2, DOCTOR_AGAIN = -1 };
+enum { DOCTOR_HEALTHY = 0, DOCTOR_FINDINGS = 1, DOCTOR_BLIND = 2, DOCTOR_AGAIN = -1, DOCTOR_AFTER_HEARTBEATS = -2 };
 
 static bool is_whole;
 
@@ -143,7 +144,7 @@ static bool may_pass(const struct census *c, const struct findings *f)
     return passing > 0 && passing == findings_serious(f);
 }
 
-static int judge(struct census *c, bool is_last)
+static int judge(struct census *c, const struct rings *earlier, bool is_last)
 {
     struct findings f = {.count = 0};
     whereabouts_find(c);
@@ -151,11 +152,14 @@ static int judge(struct census *c, bool is_last)
     diagnosis_of_addresses(c, &f);
     diagnosis_of_seeds(c, &f);
     diagnosis_of_reach(c, &f);
-    diagnosis_of_rings(&c->rings, look_heartbeat_timeout_s(), &f);
+    rings_recall(&c->rings, earlier);
+    bool may_hang = diagnosis_of_rings(&c->rings, look_heartbeat_timeout_s(), &f);
     diagnosis_of_views(c, is_split, &f);
     struct problem_set reports = diagnosis_of_reports(c, &f);
     int answer = DOCTOR_AGAIN;
-    if (is_last || !may_pass(c, &f)) {
+    if (may_hang && !is_last && earlier->count == 0 && findings_serious(&f) == 0) {
+        answer = DOCTOR_AFTER_HEARTBEATS;
+    } else if (is_last || !may_pass(c, &f)) {
         findings_sort(&f);
         whereabouts_show(c, &f);
         struct incidents incidents;
@@ -172,7 +176,7 @@ static int judge(struct census *c, bool is_last)
     return answer;
 }
 
-static int examine(const struct seeds *seeds, const struct look_rules *rules, bool is_last)
+static int examine(const struct seeds *seeds, const struct look_rules *rules, struct rings *earlier, bool is_last)
 {
     struct census census;
     bool is_shown = isatty(STDERR_FILENO);
@@ -183,9 +187,14 @@ static int examine(const struct seeds *seeds, const struct look_rules *rules, bo
     seeds_mark(seeds, &census);
     int answer = DOCTOR_BLIND;
     if (census.look_count > 0) {
-        answer = judge(&census, is_last);
+        answer = judge(&census, earlier, is_last);
     } else {
         command_fail("a virtual address cannot be dialled: give the address of a hub");
+    }
+    if (answer == DOCTOR_AFTER_HEARTBEATS) {
+        *earlier = census.rings;
+        census.rings = (struct rings){0};
+        fputs(is_shown ? "waiting for the next heartbeats" : "", stderr);
     }
     census_free(&census);
     return answer;
@@ -200,9 +209,12 @@ static int run(int count, char **arguments)
     int answer = DOCTOR_BLIND;
     if ((count > 0 ? seeds_resolve(&seeds, count, arguments) : seeds_ask_agent(&seeds)) &&
         look_read_flags(&options, &rules.timeout_ms)) {
-        for (int round = 1; (answer = examine(&seeds, &rules, round == ROUNDS)) == DOCTOR_AGAIN; round++) {
-            poll(NULL, 0, (rules.timeout_ms < 5000 ? rules.timeout_ms : 5000) / 5);
+        struct rings earlier = {0};
+        int pause_ms = (rules.timeout_ms < 5000 ? rules.timeout_ms : 5000) / 5;
+        for (int round = 1; (answer = examine(&seeds, &rules, &earlier, round == ROUNDS)) < 0; round++) {
+            poll(NULL, 0, answer == DOCTOR_AGAIN ? pause_ms : HEARTBEAT_PAUSES * pause_ms);
         }
+        rings_free(&earlier);
         look_forget(&options);
     }
     seeds_free(&seeds);

@@ -97,6 +97,17 @@ void rings_add(struct rings *rings, const struct hearsay_inspection *view, const
     }
 }
 
+void rings_recall(struct rings *rings, const struct rings *earlier)
+{
+    for (void *at = json_object_iter(earlier->by_name); at != NULL; at = json_object_iter_next(earlier->by_name, at)) {
+        const struct ring_entry *before = &earlier->at[json_integer_value(json_object_iter_value(at))];
+        const json_t *index = json_object_get(rings->by_name, json_object_iter_key(at));
+        if (index != NULL) {
+            rings->at[json_integer_value(index)].earlier_s = before->instance.heartbeat_s;
+        }
+    }
+}
+
 void rings_free(struct rings *rings)
 {
     free(rings->at);

@@ -19,6 +19,7 @@ struct ring_entry {
     char ring[DSKIT_TEXT];
     struct dskit_instance instance; /* the copy with the newest heartbeat */
     int64_t read_s;                 /* when that copy was read */
+    int64_t earlier_s;              /* the newest heartbeat at an earlier look, or 0 */
     int64_t oldest_s;               /* the heartbeat of the oldest copy */
     char oldest_at[DSKIT_TEXT];     /* the address of the member that has it */
 };
@@ -35,6 +36,8 @@ struct rings {
 
 /* Merges the rings of a view that the member at `address` gave at the Unix time now_s. A view without rings adds nothing. */
 void rings_add(struct rings *rings, const struct hearsay_inspection *view, const char *address, int64_t now_s);
+/* Notes the heartbeats that the instances had at an earlier look. */
+void rings_recall(struct rings *rings, const struct rings *earlier);
 void rings_free(struct rings *rings);
 /* The name of a living member with this instance's IP address, or NULL. */
 const char *rings_member(const struct rings *rings, const struct ring_entry *entry);
@@ -54,7 +57,7 @@ void rings_print(const struct rings *rings);
 void rings_json(const struct rings *rings, struct text *items);
 
 /* Finds unhealthy instances, shared addresses, members whose copies are stale, and merged products. With timeout_s 0, it estimates
- * the timeout of each instance. */
-void diagnosis_of_rings(const struct rings *rings, int64_t timeout_s, struct findings *f);
+ * the timeout of each instance. Returns true if an instance may hang, and a later look could tell. */
+bool diagnosis_of_rings(const struct rings *rings, int64_t timeout_s, struct findings *f);
 
 #endif
