@@ -76,6 +76,23 @@ static bool has_virtual_address(const struct party *party)
     return party->address != NULL && hearsay_address_parse(party->address, 0, &address) && address_is_virtual(&address);
 }
 
+/* Only hubs lead to virtual addresses. So if the asker has none, the silence of such members says nothing about them. */
+void rule_no_hub(struct incidents *all, uint32_t p)
+{
+    const struct evidence *e = all->evidence;
+    const struct fact *report = tally_of(e, p, FACTS(NO_HUB), ANY_TIME).newest;
+    if (report == NULL) {
+        return;
+    }
+
+    incident_quote(e, incidents_blame(all, CAUSE_NO_HUB, p, report->first_ms), report);
+    for (uint32_t other = 0; other < e->party_count && p == e->asker; other++) {
+        if (party_is_absent(e, other) && has_virtual_address(&e->parties[other]) && party_is_unexplained(all, other)) {
+            incident_add(incidents_share(all, CAUSE_NO_HUB), other, ROLE_AFFECTED, e->now_ms);
+        }
+    }
+}
+
 static void blame_host(struct incidents *all, const struct silence *one, uint32_t present)
 {
     const struct evidence *e = all->evidence;

@@ -209,6 +209,7 @@ const struct incident_rule incident_rules[] = {
     {"own-stalls", .of_member = rule_own_stalls},
     {"slow-links", .of_cluster = find_slow_links},
     {"packet-loss", .of_facts = find_bad_paths, CAUSE_PACKET_LOSS, FACTS(LOSS) | FACTS(PINGS)},
+    {"no-hub", .of_member = rule_no_hub},
     {"address", .of_member = rule_address},
     {"seen-stalls", .of_member = rule_seen_stalls},
     {"flapping", .of_member = rule_flapping},
