@@ -2,6 +2,7 @@
  *
  * Networks that are far, half blocked or bad, and settings that make no sense: detection keeps working, and nodes name the trouble.
  */
+#include "core/turn/sightings.h"
 #include "lib/story.h"
 
 #include <hearsay/network.h>
@@ -132,6 +133,35 @@ STORY(a_member_that_only_relays_reach_is_counted_and_recorded)
     mend(c);
     advance(c, seconds(45));
     expect(c, last_reason(c, n1, "n2") == HEARSAY_BECAUSE_ANSWERED, "n1 records that n2 answers directly again");
+}
+
+/* Would `why` learn from `who` that this member answers only through relays? */
+static bool is_seen_as_relayed(struct story *c, nodes who, const char *name)
+{
+    const struct sightings *sightings = views_sightings(host_of(c, who)->node);
+    for (uint32_t i = 0; i < sightings->count; i++) {
+        const struct dossier *dossier = sightings->places[i].dossier;
+        if (strcmp(dossier->name, name) == 0) {
+            return dossier->seen[SIGHTING_RELAYED].total > 0;
+        }
+    }
+    return false;
+}
+
+STORY(a_link_that_returns_after_a_failed_probe_is_not_said_to_need_relays)
+{
+    start(c, 3);
+    cut(c, n1, n2);
+    advance(c, seconds(20));
+    expect(c, is_seen_as_relayed(c, n1, "n2"), "n1 reaches n2 only through n3");
+
+    cut(c, n3, n2);
+    for (unsigned i = 0; i < 1000 && counters_of(c, n1)->probes_failed == 0; i++) {
+        advance(c, ms(10));
+    }
+    mend(c);
+    advance(c, seconds(30));
+    expect(c, !is_seen_as_relayed(c, n1, "n2"), "n1 reaches n2 directly again");
 }
 
 STORY(two_members_that_cannot_reach_each_other_name_each_other)
