@@ -4,7 +4,7 @@
 # shellcheck shell=sh disable=SC2154,SC2034 # variables of lib.sh
 
 names='n1 n2 n3 n4 n5'
-flags='--set probe_interval_ms=600 --set probe_timeout_ms=250'
+flags='--set probe_interval_ms=600 --set probe_timeout_ms=250 --set suspicion_mult=10' # quick probes, but time to refute on a busy machine
 
 # The conclusion ends at the first empty line. On a busy machine it may also mention stalls.
 why_blames_the_link() { # FLAG…

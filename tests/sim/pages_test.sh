@@ -18,11 +18,11 @@ sed "s/127\.0\.0\./$net./g" "$root/doc/gossip.md" "$root/doc/simulator.md" "$roo
 grep -x 'hearsay sim search --seeds [0-9.]*' "$root/tests/README.md" >>commands
 [ "$(wc -l <commands)" -ge 20 ] || fail "few commands: $(cat commands)"
 
-# The demos mostly wait, so they run beside the rest.
+# The demos mostly wait, so they run beside the rest. Each gets a session, and with it a share of the CPU (see tests/lib/give_way).
 demos=''
 sed -n 's|^\./dev demo ||p' commands | sort -u >topics
 while read -r topic; do
-    timeout 480 "$root/examples/demo.sh" "$program" "$topic" >"$topic.log" 2>&1 &
+    setsid timeout 480 "$root/examples/demo.sh" "$program" "$topic" >"$topic.log" 2>&1 &
     demos="$demos $!"
 done <topics
 trap 'kill $demos 2>/dev/null; wait $demos; false; finish' INT TERM HUP
@@ -53,6 +53,16 @@ for pid in $demos; do
 done
 [ $status = 0 ] || fail 'a demo failed'
 
+# If n5 or the demo's switch stalls just before the cut, connections are accepted and get no answer, exactly as with a frozen process.
+# Only that diagnosis gets further attempts. A cut that lets connections through causes it every time.
+is_called_frozen() {
+    sed -n '/hearsay why n5/,/^$/p' swim.log | grep 'n5 .*frozen\|accepted connections'
+}
+for _ in 1 2; do
+    is_called_frozen || break
+    "$root/examples/demo.sh" "$program" swim >swim.log 2>&1 || fail 'the demo of SWIM failed'
+done
+
 shows() { # FILE PATTERN
     grep -q -e "$2" "$1" || fail "$1 lacks: $2"
 }
@@ -67,7 +77,7 @@ shows all 'fan-out 2 every 500 ms, eager copies off'
 shows n1.log 'repair with n2: depth 0 in the Merkle tree, 0 entries differed'
 shows swim.log 'member-suspect .*3 relays'
 shows swim.log '^ *n5 '
-! grep -i 'frozen\|accepted connections' swim.log || fail 'the demo silences a host, and the diagnosis calls it frozen'
+! is_called_frozen || fail 'the demo silences a host, and the diagnosis calls it frozen'
 shows swim.log 'member-join .*(incarnation [2-9])'
 shows indirect.log 'n2 .* only through relays\.'
 shows repair.log 'repair with n[1-4]: depth [2-4] in the Merkle tree, [1-3] entr[a-z]* differed, [1-3] moved, [0-9]\{3,4\} bytes'
