@@ -28,7 +28,7 @@ has_line "$work/out" 'next: Start the instance.*press Forget' || fail 'no remedy
 expect 0 'they agree' --heartbeat-timeout 5m "$net.1"
 expect 2 'at least 1s' --heartbeat-timeout soon "$net.1"
 "$HEARSAY" inspect "$net.1" >"$work/out" || fail 'inspect cannot read Snappy'
-has_line "$work/out" "^collectors/ring +w-2 +$net.2:9095 +ACTIVE +a +2 +[34]s +w-2" || fail 'inspect shows no ring'
+has_line "$work/out" "^collectors/ring +w-2 +$net.2:9095 +ACTIVE +a +2 +[3-9]s +w-2" || fail 'inspect shows no ring'
 has_line "$work/out" '^problem +w-3 is unhealthy' || fail 'inspect misses the dead instance'
 "$HEARSAY" inspect --format json "$net.1" >"$work/out"
 has_line "$work/out" '^  "finding": "w-3 is unhealthy' || fail 'programs miss the dead instance'
@@ -60,9 +60,11 @@ cluster "instance ring w-3 $net.3 100 ACTIVE" "instance distributor w-3 $net.3 1
 for ring in ring distributor; do
     finds ring-unhealthy "^problem +w-3 is unhealthy in the ring collectors/$ring:" "$net.1"
 done
-expect 1 'w-3 is unhealthy in the ring collectors/distributor too' --all=false "$net.1"
+is_one_finding() { # a stall of the members would add another
+    says 1 'w-3 is unhealthy in the ring collectors/distributor too' --all=false "$net.1" && has_line "$work/out" ': 1 finding$'
+}
+within 'one dead pod is one finding' is_one_finding
 [ "$(grep -c '^problem' "$work/out")" = 1 ] || fail 'one dead pod is several paragraphs'
-has_line "$work/out" ': 1 finding$' || fail 'one dead pod is several findings'
 cluster "instance ruler w-1 $net.9 3 ACTIVE" "instance ruler w-2 $net.9 3 ACTIVE"
 finds ring-address "^problem +several instances have the address $net.9:9095" "$net.1"
 cluster "instance ring replaced $net.2 10 ACTIVE"

@@ -16,6 +16,7 @@ import struct
 import sys
 import threading
 import time
+from contextlib import suppress
 
 STATES = ["ACTIVE", "LEAVING", "PENDING", "JOINING", "LEFT"]
 
@@ -70,7 +71,7 @@ def answer(path, ip):
 
 def serve(path, listener):
     while True:
-        with listener.accept()[0] as client:
+        with listener.accept()[0] as client, suppress(ConnectionError):  # after a stall, the client may have given up
             ip = listener.getsockname()[0]
             request = client.recv(4096) if client.recv(1) == b"\2" else b""
             if not request:

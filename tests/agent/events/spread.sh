@@ -82,10 +82,10 @@ health() {
 within "everybody's health" health 'all("health" in n for n in d) and len(d) == 6'
 within "s6 tells of its pause" health '"health" in by["s6"] and by["s6"]["health"]["pauses"] > 0 and by["s6"]["health"]["paused_ms"] > 1000'
 
-# Without the sender's record, nobody knows the number of hops.
+# Without the sender's record, nobody knows the number of hops. s1 keeps its complete result for a minute, so s4 is asked.
 "$HEARSAY" leave --rpc-addr "$net.2:7373" >/dev/null || fail leave
 lacks_sender() {
-    "$HEARSAY" spread --rpc-addr "$net.1:7373" deploy >"$work/out" && grep -q 'sender is unknown' "$work/out"
+    "$HEARSAY" spread --rpc-addr "$net.4:7373" deploy >"$work/out" && grep -q 'sender is unknown' "$work/out"
 }
 within "the sender is gone" lacks_sender
 grep -q 'at most' "$work/out" && fail "invented hops: $(cat "$work/out")"

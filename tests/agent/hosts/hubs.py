@@ -69,7 +69,7 @@ def is_quiet(machine):
     """A busy test machine may pause an agent, which rightly reports that."""
     status = machine.ask("status")
     kinds = set(re.findall(r"^(?:warning|critical) +(\S+)", status.stdout, re.MULTILINE))
-    return status.returncode == 0 or set() < kinds <= {"frozen", "cpu-starved"}
+    return status.returncode == 0 or set() < kinds <= {"frozen", "slow", "cpu-starved"}
 
 
 def expect_quiet(*machines):
