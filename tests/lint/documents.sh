@@ -23,6 +23,10 @@ is_pattern() {
     return 1
 }
 
+has_heading() { # PAGE ANCHOR
+    awk -v anchor="$2" 'sub(/^#+ /, "") { $0 = tolower($0); gsub(/ /, "-"); gsub(/[^a-z0-9_-]/, ""); found += $0 == anchor } END { exit !found }' "$1"
+}
+
 words=$(mktemp)
 trap 'rm -f "$words"' EXIT
 grep -rhoIE '[A-Za-z0-9]*_[A-Za-z0-9_]*' $code | awk '!seen[$0]++' >"$words"
@@ -35,13 +39,13 @@ for path in $(grep -oh '`[a-z][a-z]*/[A-Za-z0-9_./-]*`\|([a-z]*/[a-z0-9_./]*\.[c
     is_pattern "$path" || [ -e "$path" ] || complain "no such path: $path ($(grep -lF -e "$path" $pages | tr '\n' ' '))"
 done
 for page in $pages; do # a link is relative to its page
+    folder=$(dirname "$page")
     for link in $(grep -o '](\([^)#]*\))' "$page" | sed 's/](\(.*\))/\1/' | grep -v '^http' | sort -u); do
-        [ -e "$(dirname "$page")/$link" ] || complain "a link leads nowhere: $link in $page"
+        [ -e "$folder/$link" ] || complain "a link leads nowhere: $link in $page"
     done
     for link in $(grep -o '](\([a-zA-Z./-]*#[^)]*\))' "$page" | sed 's/](\(.*\))/\1/' | sort -u); do
-        case $link in '#'*) target=$page ;; *) target=$(dirname "$page")/${link%#*} ;; esac
-        sed -n 's/^##* //p' "$target" | tr 'A-Z ' 'a-z-' | tr -cd 'a-z0-9_\n-' | grep -qxF -e "${link#*#}" ||
-            complain "a link leads to no heading: $link in $page"
+        case $link in '#'*) target=$page ;; *) target=$folder/${link%#*} ;; esac
+        has_heading "$target" "${link#*#}" || complain "a link leads to no heading: $link in $page"
     done
 done
 for page in doc/*.md doc/reference/*.md; do
