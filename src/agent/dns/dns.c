@@ -35,7 +35,7 @@ static void hold(struct dns *dns)
 {
     dns->is_held = true;
     uv_update_time(dns->idle.loop); /* loading the store took time */
-    uv_timer_start(&dns->idle, on_released, ops_has_unknown_nodes(dns->agent) ? DNS_REJOIN_MS : 0, 0);
+    uv_timer_start(&dns->idle, on_released, ops_hidden_instances(dns->agent) > 0 ? DNS_REJOIN_MS : 0, 0);
 }
 
 /* ---- life ---- */

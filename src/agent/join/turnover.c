@@ -102,6 +102,7 @@ static void on_update(void *turnover, const struct hearsay_event *event)
 void turnover_open(struct turnover *turnover, struct agent *agent, struct used_names *names)
 {
     *turnover = (struct turnover){.agent = agent, .names = names, .looks_left = LOOKS};
+    agent->names = names;
     bool is_changed = used_names_add(names, seek_former_node(agent->uv)); /* earlier releases keep no list */
     is_changed |= used_names_add(names, agent->name);
     if (is_changed) {
