@@ -29,10 +29,16 @@ struct survivor_lock {
     bool is_ours;
 };
 
+struct survivor_report {
+    uint64_t until_ms; /* of uv_now */
+    int pid;           /* 0 = unknown */
+};
+
 /* Only survivors.c uses the fields of these two structs. */
 struct survivors {
     struct survivor_lock events, items;
-    struct lock_holder *holders; /* of the lock of events, while work waits for it */
+    struct lock_holder *holders;   /* of the lock of events, while work waits for it */
+    struct survivor_report report; /* of a survivor whose handler is unknown */
     uint64_t opened_ms;
     struct keeper keeper;
     void (*on_items_free)(void);
@@ -49,6 +55,7 @@ struct survivor_claim {
     enum fate fate;   /* of the event that waits for the lock; kept here, since other scripts may empty the notes */
     uint64_t writer;  /* see notes_writer; 0 = no event waits */
     bool is_released; /* it no longer waits for the lock of events */
+    struct survivor_report report;
 };
 
 /* data_dir may be NULL. User and member events wait until survivors_poll has looked at the lock. */
@@ -60,6 +67,8 @@ void survivors_poll(struct handlers *h, void (*settle)(struct handler *r, enum f
 bool survivors_hold_events(const struct handlers *h);
 bool survivors_hold_items(const struct handlers *h);
 enum obstacle survivors_obstacle(const struct handler *r);
+/* Appends the items of the field "orphaned_scripts" of the document "problems", unless items is NULL. Returns the number of survivors. */
+unsigned survivors_list(const struct handlers *h, struct text *items);
 
 /* May the handler start a script? Not while a survivor runs, until the time limit of scripts has passed since the agent's start. */
 bool survivors_claim(struct handler *r);

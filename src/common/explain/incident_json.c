@@ -78,13 +78,13 @@ static void read_removals(struct evidence *e, uint32_t observer, const json_t *l
     }
 }
 
-static void read_failed_watches(struct evidence *e, uint32_t observer, const json_t *list, int64_t written_ms)
+static void read_notes(struct evidence *e, uint32_t observer, enum fact_kind kind, const json_t *list, int64_t written_ms)
 {
     for (size_t i = 0; i < json_array_size(list) && i < FACTS_MAX; i++) {
         const json_t *one = json_array_get(list, i);
         int64_t since_ms = written_ms - number_of(json_object_get(one, "age_ms"), AGE_MAX_MS);
         const char *text = text_of(json_object_get(one, "text"));
-        evidence_add(e, (struct fact){FACT_WATCH_FAILED, observer, observer, since_ms, e->now_ms, 1, 1, .text = text});
+        evidence_add(e, (struct fact){kind, observer, observer, since_ms, e->now_ms, 1, 1, .text = text});
     }
 }
 
@@ -129,7 +129,8 @@ void evidence_read(struct evidence *e, const char *member, const json_t *documen
     if (json_is_object(json_object_get(document, "address_book"))) {
         read_address_book(e, observer, json_object_get(document, "address_book"), written_ms);
     }
-    read_failed_watches(e, observer, json_object_get(document, "failed_watches"), written_ms);
+    read_notes(e, observer, FACT_ORPHAN, json_object_get(document, "orphaned_scripts"), written_ms);
+    read_notes(e, observer, FACT_WATCH_FAILED, json_object_get(document, "failed_watches"), written_ms);
     read_refused_leavers(e, json_object_get(document, "refused_leavers"), written_ms);
     read_removals(e, observer, json_object_get(document, "removed"), written_ms);
     e->writes = writes > e->writes ? writes : e->writes;

@@ -26,20 +26,22 @@ static void find_reported(struct incidents *all, enum cause cause, uint64_t kind
     }
 }
 
-/* The proof names each failed watch of the first member. */
-static void rule_failed_watch(struct incidents *all, uint32_t p)
+/* The proof quotes each such note of the first member. */
+static void find_notes(struct incidents *all, enum cause cause, uint64_t kinds)
 {
     const struct evidence *e = all->evidence;
-    struct tally failures = tally_of(e, p, FACTS(WATCH_FAILED), ANY_TIME);
-    struct incident *incident = failures.facts == 0 ? NULL : incidents_blame(all, CAUSE_WATCH_FAILED, p, failures.first_ms);
-    if (incident == NULL) {
-        return;
-    }
+    for (uint32_t p = 0; p < e->party_count; p++) {
+        struct tally notes = tally_of(e, p, kinds, ANY_TIME);
+        struct incident *incident = notes.facts == 0 ? NULL : incidents_blame(all, cause, p, notes.first_ms);
+        if (incident == NULL) {
+            continue;
+        }
 
-    incident->weight = WEIGHT_NOTE;
-    EACH_FACT (f, e, p) {
-        if (f->kind == FACT_WATCH_FAILED) {
-            incident_quote(e, incident, f);
+        incident->weight = WEIGHT_NOTE;
+        EACH_FACT (f, e, p) {
+            if ((kinds >> f->kind & 1) != 0) {
+                incident_quote(e, incident, f);
+            }
         }
     }
 }
@@ -226,7 +228,8 @@ const struct incident_rule incident_rules[] = {
     {"disk-full", .of_facts = find_reported, CAUSE_DISK_FULL, FACTS(DISK_FULL)},
     {"wrong-clocks", .of_cluster = find_wrong_clocks},
     {"handler-failing", .of_facts = find_reported, CAUSE_HANDLER_FAILING, FACTS(HANDLER)},
-    {"failed-watch", .of_member = rule_failed_watch},
+    {"failed-watch", .of_facts = find_notes, CAUSE_WATCH_FAILED, FACTS(WATCH_FAILED)},
+    {"orphan", .of_facts = find_notes, CAUSE_ORPHAN, FACTS(ORPHAN)},
 
     {"past", .of_member = rule_past},
     {"healed-cuts", .of_cluster = find_healed_cuts},

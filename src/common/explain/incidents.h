@@ -53,6 +53,7 @@ enum cause {
     CAUSE_EITHER_CLOCK,
     CAUSE_HANDLER_FAILING,
     CAUSE_WATCH_FAILED,
+    CAUSE_ORPHAN,
     /* These are over. */
     CAUSE_MOVED,
     CAUSE_RESTARTED,

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # What becomes of scripts, events and answers when an agent stops: the table in doc/reference/handlers.md.
+import json
 import os
 import shlex
 import shutil
@@ -220,9 +221,13 @@ def an_orphan_delays_only_its_edited_handler_and_status_names_it(stage):
     within("status names the script", lambda: f"process group {words('scripts')[0]}" in problems(a))
     assert "secret" not in problems(a)
 
+    status = json.loads(a.call("status", "--format", "json").stdout)
+    assert [one["severity"] for one in status["incidents"] if one["cause"] == "handler-orphaned"] == ["note"], status
+    assert not [one for one in status["problems"] if "handler" in one["id"]], status
+
     a.open_gate()
     expect("slow", "end", "next")
-    within("the problem is over", lambda: "handler-orphaned" not in problems(a))
+    within("the note is gone", lambda: "handler-orphaned" not in problems(a))
 
 
 @test
