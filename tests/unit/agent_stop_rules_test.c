@@ -89,7 +89,13 @@ static void commands_of_supervisors_are_recognised(void **state)
     assert_true(stops_hearsay("/bin/sh,/etc/init.d/hearsay,restart"));
     assert_true(stops_hearsay("s6-svc,-wr,-r,/run/service/hearsay/"));
     assert_true(stops_hearsay("docker,restart,hearsay-1"));
+    assert_true(stops_hearsay("systemctl,restart,hearsay-agent.service"));
+    assert_true(stops_hearsay("systemctl,restart,hearsay@lan"));
+    assert_true(stops_hearsay("supervisorctl,restart,hearsay:*"));
 
+    assert_false(stops_hearsay("systemctl,restart,hearsay-exporter"));
+    assert_false(stops_hearsay("systemctl,restart,hearsay_agent_exporter.service"));
+    assert_false(stops_hearsay("systemctl,stop,hearsay.timer"));
     assert_false(stops_hearsay("systemctl,restart,nginx"));
     assert_false(stops_hearsay("systemctl,status,hearsay"));
     assert_false(stops_hearsay("hearsay,query,restart"));

@@ -7,7 +7,6 @@
 #include "agent/handlers/processes.h"
 #include "core/base/bytes.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <signal.h>
 #include <unistd.h>
@@ -95,12 +94,23 @@ static const char *last_part(const char *path)
     return part;
 }
 
-/* "hearsay" also stands for hearsay.service and hearsay-agent. */
+/* "hearsay" also stands for hearsay.service, hearsay-agent, hearsay-1, hearsay@lan and hearsay:*, but not for hearsay-exporter. */
+static bool is_suffix_of_agent(const char *suffix)
+{
+    static const char filler[] = "-_.*0123456789";
+    suffix += strspn(suffix, filler);
+    if (strncmp(suffix, "agent", strlen("agent")) == 0) {
+        suffix += strlen("agent");
+        suffix += strspn(suffix, filler);
+    }
+    return suffix[0] == '\0' || strchr("/:@", suffix[0]) != NULL || strcmp(suffix, "service") == 0;
+}
+
 static bool is_one_of(const char *word, const struct words *names)
 {
     for (size_t i = 0; i < names->count; i++) {
         size_t length = strlen(names->at[i]);
-        if (length > 0 && strncmp(word, names->at[i], length) == 0 && !isalpha((unsigned char)word[length])) {
+        if (length > 0 && strncmp(word, names->at[i], length) == 0 && is_suffix_of_agent(word + length)) {
             return true;
         }
     }
@@ -129,6 +139,16 @@ static void add_unit_name(struct words *names)
     lists_free_words(&groups);
 }
 
+/* runit, s6 and daemontools give each service a parent that has its directory as an argument. */
+static void add_directory_name(struct words *names)
+{
+    struct words parent = processes_read(getppid(), "cmdline");
+    if (parent.count == 2 && lists_has_name("runsv,s6-supervise,supervise", bytes_of_string(last_part(parent.at[0])))) {
+        lists_add_word(names, last_part(parent.at[1]));
+    }
+    lists_free_words(&parent);
+}
+
 /* What a supervisor may call this agent. */
 static struct words own_names(void)
 {
@@ -136,6 +156,7 @@ static struct words own_names(void)
     lists_add_word(&names, "hearsay");
     lists_add_word(&names, "serf");
     add_unit_name(&names);
+    add_directory_name(&names);
 
     const char *at_supervisord = getenv("SUPERVISOR_GROUP_NAME"), *at_openrc = getenv("RC_SVCNAME");
     if (at_supervisord != NULL) {

@@ -116,8 +116,24 @@ def a_script_that_waits_for_systemctl_restarts_its_agent_once(stage):
 
 @test
 def a_script_that_restarts_another_service_runs_again(stage):
-    restart_during(stage, "systemctl restart nginx")
+    restart_during(stage, "systemctl restart nginx hearsay-exporter")
     expect("slow", "slow")
+
+
+@test
+def a_script_may_use_the_name_that_runit_gives_its_agent(stage):
+    a = Host(stage, "user=./sv restart hearsay-lan; true")
+    write_program("sv", SLOW)
+    write_program("hearsay-lan", f'"$HEARSAY" agent {shlex.join(a.flags)} & echo $! >pid; wait')
+    os.symlink("/bin/sh", "runsv")
+    write_program("boot", "exec ./runsv hearsay-lan")
+    a.start("./boot", **MIXED).send("slow")
+    within("the script runs", lambda: words("scripts") and words("pid"))
+
+    os.kill(int(words("pid")[0]), signal.SIGTERM)
+    a.process.wait()
+    a.start().send("next")
+    expect("slow", "next")
 
 
 @test
