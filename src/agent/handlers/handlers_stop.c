@@ -61,19 +61,6 @@ struct handler *handler_of_session(const struct handlers *h, int session)
     return r != NULL ? r : find_session(h->gone, session);
 }
 
-struct script *handler_give_up_script(struct handler *r)
-{
-    struct script *script = r->running;
-    survivors_leave_behind(r);
-    handlers_end_wait(r->h);
-
-    errand_release(r->errand);
-    r->running = NULL;
-    r->errand = NULL;
-    r->h->running--;
-    return script;
-}
-
 /* Returns the session from which this one was started, or 0. */
 static pid_t find_parent_session(pid_t session)
 {

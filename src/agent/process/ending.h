@@ -21,7 +21,7 @@ struct ending {
     uint64_t traps_until_ms; /* the same */
     bool can_outlive;        /* scripts survive the agent */
     bool is_leave_over;
-    struct late_answer late_answer;
+    bool has_late_answer;
 };
 
 uint64_t ending_leave_limit_ms(const struct hearsay_options *node);

@@ -51,6 +51,8 @@ bool queries_receive(struct queries *q, struct turn *turn, const struct membersh
 void queries_deliver(struct queries *q, struct turn *turn, const struct serf_query *query);
 /* Keeps a query that the host may answer; 0 when there is no room. */
 uint64_t queries_keep(struct queries *q, struct turn *turn, const struct serf_query *query);
+/* Gives the time, id and address of a kept query. False if it is unknown, or if no member has asked it from its own address. */
+bool queries_find_kept(const struct queries *q, const struct members *m, uint64_t handle, struct serf_query *query);
 /* The host's answer. */
 hearsay_err queries_respond(struct queries *q, const struct membership *b, struct turn *turn, uint64_t handle, struct hearsay_bytes payload);
 /* Sends an ack (flags SERF_QUERY_ACK) or an answer; what we ask ourselves is heard at once. False when it is larger than allowed. */

@@ -9,6 +9,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import time
 from contextlib import suppress
 from pathlib import Path
 
@@ -282,14 +283,15 @@ def leave_keeps_its_connection_until_it_exits(stage):
 
 def retire_by_query(stage, then: str, **variables: str) -> Host:
     key = "A" * 43 + "="
-    a = Host(stage, f'query="$HEARSAY" leave >/dev/null && {{ {then} echo retired; }}', items_dir="items", store=True, encrypt_key=key)
+    a = Host(stage, f'query="$HEARSAY" leave >/dev/null && {{ {then} echo retired; }}', items_dir="items", store=True, encrypt_key=key,
+             label="shop")
     write_program("start", f'exec "$HEARSAY" agent {shlex.join(a.flags)} >>1.log 2>&1')
-    b = Agent(stage, "b", 2, "--join", a.start(**variables).ip, "--encrypt", key).start()
+    shutil.copy(PROGRAM, "installed")
+    b = Agent(stage, "b", 2, "--join", a.start("./installed", **variables).ip, "--encrypt", key, "--label", "shop").start()
     within("b has joined", lambda: b.run("members").count("alive") == 2)
 
     with open("answers", "w") as answers:
-        query = subprocess.Popen([PROGRAM, "query", "--rpc-addr", f"{b.ip}:7373", "--timeout", "90s", "--node", a.name, "retire"],
-                                 stdout=answers)
+        query = subprocess.Popen([PROGRAM, "query", "--rpc-addr", f"{b.ip}:7373", "--timeout", "90s", "retire"], stdout=answers)
     stage.callback(query.kill)
     assert a.process.wait() == 0
     within("the answer arrives", lambda: "retired" in words("answers"))
@@ -302,18 +304,26 @@ def a_query_handler_leaves_and_then_answers_under_a_supervisor(stage):
 
 
 @test
-def a_query_waits_for_the_slow_answer_of_a_member_that_has_left(stage):
-    retire_by_query(stage, "sleep 1;")
+def a_query_handler_outlives_its_agent_overwrites_the_program_and_then_answers(stage):
+    retire_by_query(stage, "while [ -e /proc/$PPID ]; do sleep .1; done; true >>installed &&")
 
 
 @test
-def a_query_ends_if_a_member_leaves_and_never_answers(stage):
+def a_query_handler_that_goes_on_after_its_leave_answers_and_may_print_more(stage):
+    retire_by_query(stage, f"echo retired; {GATE}; seq 300000 && echo end >>got;").open_gate()
+    expect("end")
+
+
+@test
+def a_query_waits_a_while_for_a_member_that_leaves_and_never_answers(stage):
     a = Host(stage, 'query="$HEARSAY" leave >/dev/null').start()
     b = Agent(stage, "b", 2, "--join", a.ip).start()
     within("b has joined", lambda: b.run("members").count("alive") == 2)
 
     command = [PROGRAM, "query", "--rpc-addr", f"{b.ip}:7373", "--timeout", "10m", "--node", a.name, "retire"]
+    began = time.monotonic()
     assert "Total Responses: 0" in subprocess.check_output(command, text=True, timeout=90)
+    assert time.monotonic() - began >= 3
     assert a.process.wait() == 0
 
 
