@@ -8,11 +8,13 @@
 #include <hearsay/options.h>
 
 #include <string.h>
+#include <sys/utsname.h>
 
-/* A host with this name is written "none:7946". */
+/* On a machine that is called "none", the word is its host name, as in `--advertise $(hostname)`. */
 static inline bool advertise_is_none(const char *advertise)
 {
-    return advertise != NULL && strcmp(advertise, "none") == 0;
+    struct utsname machine;
+    return advertise != NULL && strcmp(advertise, "none") == 0 && (uname(&machine) < 0 || strcmp(machine.nodename, "none") != 0);
 }
 
 /* Says why a node with these options cannot use hubs, or returns NULL. */

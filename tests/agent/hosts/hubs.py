@@ -266,6 +266,10 @@ def wrong_settings_are_named(lab):
     refused = device.ask("validate", str(lab.work / "device.json"))
     assert refused.returncode == 1 and "cluster's key" in refused.stdout + refused.stderr, refused
 
+    renamed = "import os, socket, sys; socket.sethostname('none'); os.execv(sys.argv[1], sys.argv[1:])"
+    accepted = device.call("unshare", "-u", sys.executable, "-c", renamed, PROGRAM, "validate", str(lab.work / "device.json"))
+    assert accepted.returncode == 0, accepted
+
     hub.start(*HUB)
     expect_output(hub, "a hub needs the cluster's key", "status")
     hub.stop()
