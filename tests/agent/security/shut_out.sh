@@ -52,6 +52,10 @@ is_out() { # NUMBER: it has not got the key that n1 uses, and does not get back 
     ! on 1 members --status alive | grep -q "^n$1 " || fail "n$1 is a member"
 }
 
+rotate() {
+    (cd "$work" && grep 'new\.key' commands | PATH=$(dirname "$hearsay"):$PATH HEARSAY_RPC_ADDR=127.0.0.1:7401 sh -e)
+}
+
 "$hearsay" keygen >"$work/first.key"
 for host in 1 2 3 4; do
     install -m 600 "$work/first.key" "$work/$host.key"
@@ -68,7 +72,7 @@ within 'n4 has failed' counts 1 failed 1
 # shellcheck disable=SC2046 # a command and its flags
 act 'n4 is forgotten' on 1 $(sed -n 's/^hearsay \(force-leave [^#]*\).*/\1/p' "$work/commands" | head -n 1)
 grep -q '^hearsay keys rotate' "$work/commands" || fail 'the page rotates no key'
-act 'the rotation' on 1 keys rotate
+act 'the rotation' rotate
 nft delete table inet hearsay # from now on the key alone keeps it out
 is_out 4
 ! grep -E 'EventMember(Failed|Leave): n[123] ' "$work"/n[123].log || fail 'the first way has disturbed the others'
