@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Leader election by gossip: of the candidates that are alive, the one whose name comes first leads, and only while it sees most of the
- * SIZE candidates. Two may lead for as long as a failure takes to be noticed, so what the leader does must bear that: see doc/library.md.
+ * SIZE candidates. Two may lead for as long as a failure takes to be noticed, so what the leader does must bear that: see
+ * doc/reference/library.md.
  *
  *     leader NAME ADDRESS[:PORT] SIZE [PEER…]
  */

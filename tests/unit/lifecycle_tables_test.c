@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * What must hold in the tables of doc/cluster.md: transitions, permissions, admission, the verdict of a trial, and what folders claim.
+ * What must hold in the tables of doc/reference/cluster.md: transitions, permissions, admission, the verdict of a trial, and what folders
+ * claim.
  */
 #include "cells.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * RPC requests about items, and the part of `spread` that asks all members how far they are. doc/reference/items-wire.md has the fields.
+ * RPC requests about items, and the part of `spread` that asks all members how far they are. doc/reference/rpc.md has the fields.
  */
 #include "agent/rpc/requests.h"
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 #
-# An agent restarts and reaches nobody: what it serves after 30 s, as doc/store.md says, and who still serves nothing.
+# An agent restarts and reaches nobody: what it serves after 30 s, as doc/reference/store.md says, and who still serves nothing.
 import json
 import shutil
 import signal

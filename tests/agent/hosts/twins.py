@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 #
-# An agent restarts with another address while the old one still leads to it. It is not its own twin, but a clone is one (doc/cluster.md).
+# An agent restarts with another address while the old one still leads to it. It is not its own twin, but a clone is one (doc/reference/cluster.md).
 # hosts.py runs these.
 import shutil
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# What doc/store.md promises about agents that lack entries, have a wrong clock or a full disk, as commands and HTTP show it.
+# What doc/reference/store.md promises about agents that lack entries, have a wrong clock or a full disk, as commands and HTTP show it.
 # shellcheck source-path=SCRIPTDIR
 HEARSAY=$1
 AGENT="$1 agent"
