@@ -23,10 +23,6 @@ is_pattern() {
     return 1
 }
 
-has_heading() { # PAGE ANCHOR
-    awk -v anchor="$2" 'sub(/^#+ /, "") { $0 = tolower($0); gsub(/ /, "-"); gsub(/[^a-z0-9_-]/, ""); found += $0 == anchor } END { exit !found }' "$1"
-}
-
 words=$(mktemp)
 trap 'rm -f "$words"' EXIT
 grep -rhoIE '[A-Za-z0-9]*_[A-Za-z0-9_]*' $code | awk '!seen[$0]++' >"$words"
@@ -38,23 +34,14 @@ done
 for path in $(grep -oh '`[a-z][a-z]*/[A-Za-z0-9_./-]*`\|([a-z]*/[a-z0-9_./]*\.[ch])' $pages | tr -d '`()' | sort -u); do
     is_pattern "$path" || [ -e "$path" ] || complain "no such path: $path ($(grep -lF -e "$path" $pages | tr '\n' ' '))"
 done
-for page in $pages; do # a link is relative to its page
-    folder=$(dirname "$page")
-    for link in $(grep -o '](\([^)#]*\))' "$page" | sed 's/](\(.*\))/\1/' | grep -v '^http' | sort -u); do
-        [ -e "$folder/$link" ] || complain "a link leads nowhere: $link in $page"
-    done
-    for link in $(grep -o '](\([a-zA-Z./-]*#[^)]*\))' "$page" | sed 's/](\(.*\))/\1/' | sort -u); do
-        case $link in '#'*) target=$page ;; *) target=$folder/${link%#*} ;; esac
-        has_heading "$target" "${link#*#}" || complain "a link leads to no heading: $link in $page"
-    done
-done
+tests/lint/links.sh $pages bindings/python/README.md examples packaging || status=1
 for page in doc/*.md doc/reference/*.md; do
     [ "$page" = doc/README.md ] || grep -qF "](${page#doc/})" doc/README.md || complain "doc/README.md does not list $page"
 done
 # The installed manual is doc/ alone.
 grep -n '](\.\./' doc/*.md && complain 'these links leave the installed manual'
 grep -n '](\.\./\.\./' doc/reference/*.md && complain 'these links leave the installed manual'
-for page in $(grep -rhoE 'doc/[a-z/-]*\.md' src/agent src/cli src/common include packaging | grep -v doc/hearsay/ | sort -u); do
+for page in $(grep -rhoE 'doc/[a-z/-]*\.md' -I src include examples bindings packaging | grep -v doc/hearsay/ | sort -u); do
     [ -e "$page" ] || complain "the program or a package names no page: $page"
 done
 for request in $(sed -n 's/^    {"\([a-z-]*\)", \(true\|false\), .*/\1/p' src/agent/rpc/requests.c); do

@@ -10,6 +10,10 @@ page=$1/doc/operations.md
 debs=${HEARSAY_DEBS:-$work/debs}
 [ -n "${HEARSAY_DEBS:-}" ] || CC=$1/tests/lib/reuse.sh HEARSAY_COMPILED=${2:-} DEB_BUILD_OPTIONS='noopt nostrip' DPKG_DEB_COMPRESSOR_TYPE=none \
     HEARSAY_DEB_BUILD=$debs "$1/packaging/package.sh" >"$work/package.log" 2>&1 || fail 'the packages cannot be built'
+for package in hearsay libhearsay-dev; do
+    dpkg-deb --extract "$debs/$package"_*.deb "$work/$package.files"
+    "$1/tests/lint/links.sh" "$work/$package.files" >"$work/out" || fail "the manual in $package has broken links"
+done
 
 # manual HEADING NUMBER: runs that block of the section on its hosts; its output is in $work/out
 manual() {
