@@ -181,11 +181,11 @@ def counts(stage: Stage) -> list[str]:
     return (stage.work / "counts").read_text().split()
 
 
-def serve_behind(stage: Stage, seed: Agent) -> list[Agent]:
+def serve_behind(stage: Stage, seed: Agent, *settings: str) -> list[Agent]:
     servers = []
     for number, name in enumerate(("old", "canary"), 2):
         flags = ["--bind", BACKENDS[name], "--retry-join", CLIENT] if CLIENT in seed.flags else ["--retry-join", seed.ip]
-        servers.append(Agent(stage, name, number, *flags, "--retry-interval", "10s", "--set", "healing_interval_ms=100").start())
+        servers.append(Agent(stage, name, number, *flags, "--retry-interval", "10s", "--set", "healing_interval_ms=100", *settings).start())
         servers[-1].register({"name": "web", "address": BACKENDS[name], "port": 80})
     within("both are listed", lambda: counts(stage)[-1:] == ["2"])
 
@@ -214,8 +214,25 @@ def a_handler_drops_a_dead_server_although_the_disk_is_full(stage: Stage) -> Non
     assert counts(stage)[-1] == "1", "below min_members, the list stays"
 
 
-def restart_seed(stage: Stage, seed: Agent, *signals: int) -> list[Agent]:
-    servers = serve_behind(stage, seed.start())
+def a_handler_drops_a_dead_server_during_a_large_import(stage: Stage) -> None:
+    def is_importing() -> bool:
+        return a.get("/v1/kv/none/?keys&partial").get("complete") is False
+
+    throttle = "--set", "repair_bytes_per_second=2048"  # after the first burst, the rest would take more than an hour
+    a = balancer(stage, *throttle).start()
+    old, canary = serve_behind(stage, a, *throttle)
+    lines = (json.dumps({"key": f"unrelated/{number}", "value": os.urandom(1000).hex()}) + "\n" for number in range(10_000))
+    (stage.work / "lines").write_text("".join(lines))
+    spawn(stage, os.path.abspath(sys.argv[1]), "kv", "import", "--rpc-addr", f"{old.ip}:7373", "lines")
+    within("the store lacks keys", is_importing)
+
+    canary.stop(signal.SIGKILL)
+    within("the dead server gets nothing", lambda: requests(PROXY, 4) == {"old": 4})
+    assert is_importing()
+
+
+def restart_seed(stage: Stage, seed: Agent, *signals: int, settings: tuple[str, ...] = ()) -> list[Agent]:
+    servers = serve_behind(stage, seed.start(), *settings)
     for how in signals:
         seed.stop(how)
         if how != signal.SIGTERM:  # that restart is too quick for them to notice
@@ -229,7 +246,7 @@ def restart_seed(stage: Stage, seed: Agent, *signals: int) -> list[Agent]:
 
 def a_seed_that_has_left_waits_for_its_servers_but_not_for_ever(stage: Stage) -> None:
     seed = balancer(stage, "--data-dir", str(stage.work / "data"))
-    servers = restart_seed(stage, seed, signal.SIGINT)
+    servers = restart_seed(stage, seed, signal.SIGINT, settings=("--set", "healing=0"))  # only their next join finds it
 
     for agent in seed, *servers:
         agent.stop(signal.SIGINT)
@@ -240,6 +257,23 @@ def a_seed_that_has_left_waits_for_its_servers_but_not_for_ever(stage: Stage) ->
 
 def a_seed_without_a_data_directory_waits_for_its_servers(stage: Stage) -> None:
     restart_seed(stage, balancer(stage, "--bind", CLIENT), signal.SIGKILL, signal.SIGTERM)
+
+
+def a_seed_that_remembers_nothing_gets_its_keys_and_servers_even_after_a_leave(stage: Stage) -> None:
+    keys = stage.work / "keys"
+    seed = balancer(stage, "--event-handler", f"kv:config/=jq '.entries | length' >>{keys}").start()
+    servers = serve_behind(stage, seed, "--retry-interval", "1h")
+    seed.run("kv put", "config/mode", "fast")
+    within("all have the key", lambda: all("config/mode" in one.call("kv list").stdout for one in servers))
+
+    for how in signal.SIGINT, signal.SIGTERM, signal.SIGKILL:
+        seed.stop(how)
+        for file in keys, stage.work / "counts":
+            file.write_text("")
+        seed.start()
+        within("both handlers run", lambda: counts(stage) and keys.read_text())
+        assert set(keys.read_text().split()) == {"1"} and set(counts(stage)) == {"2"}, (how, keys.read_text(), counts(stage))
+        assert requests(PROXY, 4) == {"old": 2, "canary": 2}
 
 
 def a_seed_that_joins_itself_waits_for_its_servers(stage: Stage) -> None:
@@ -261,4 +295,5 @@ play([a_canary_gets_little_although_getaddrinfo_prefers_it, haproxy_gives_the_ca
       a_client_of_passing_instances_gets_the_standby_after_warnings, traefik_ignores_weights_and_standbys_as_the_manual_says,
       traefik_follows_its_keys_with_a_token_for_their_directory, the_advice_for_an_export_of_consul_works,
       a_handler_drops_a_dead_server_although_the_disk_is_full, a_seed_that_has_left_waits_for_its_servers_but_not_for_ever,
-      a_seed_without_a_data_directory_waits_for_its_servers, a_seed_that_joins_itself_waits_for_its_servers])
+      a_seed_without_a_data_directory_waits_for_its_servers, a_seed_that_joins_itself_waits_for_its_servers,
+      a_seed_that_remembers_nothing_gets_its_keys_and_servers_even_after_a_leave, a_handler_drops_a_dead_server_during_a_large_import])
