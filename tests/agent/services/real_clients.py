@@ -218,12 +218,17 @@ def a_handler_drops_a_dead_server_during_a_large_import(stage: Stage) -> None:
     def is_importing() -> bool:
         return a.get("/v1/kv/none/?keys&partial").get("complete") is False
 
-    throttle = "--set", "repair_bytes_per_second=2048"  # after the first burst, the rest would take more than an hour
-    a = balancer(stage, *throttle).start()
-    old, canary = serve_behind(stage, a, *throttle)
-    lines = (json.dumps({"key": f"unrelated/{number}", "value": os.urandom(1000).hex()}) + "\n" for number in range(10_000))
+    a = balancer(stage).start()
+    old, canary = serve_behind(stage, a)
+
+    # Large packets do not reach the balancer, so the import lasts for as long as the test needs.
+    rule = f"type filter hook input priority 0; ip daddr {a.ip} meta length > 2000 drop;"
+    subprocess.run(["nft", "-f", "-"], input=f"table ip slow {{ chain link {{ {rule} }}; }}\n", text=True, check=True)
+    stage.callback(subprocess.run, ["nft", "delete table slow"])
+
+    lines = (json.dumps({"key": f"unrelated/{number}", "value": os.urandom(3000).hex()}) + "\n" for number in range(1000))
     (stage.work / "lines").write_text("".join(lines))
-    spawn(stage, os.path.abspath(sys.argv[1]), "kv", "import", "--rpc-addr", f"{old.ip}:7373", "lines")
+    old.run("kv import", str(stage.work / "lines"))
     within("the store lacks keys", is_importing)
 
     canary.stop(signal.SIGKILL)
@@ -280,8 +285,8 @@ def a_seed_that_joins_itself_waits_for_its_servers(stage: Stage) -> None:
     restart_seed(stage, balancer(stage, "--join", f"{NET}.1"), signal.SIGKILL)
 
 
-if not (PEERS / "clients/bin/traefik").exists() or not all(map(shutil.which, ("curl", "haproxy", "jq"))):
-    print("skipped: it needs curl, jq, HAProxy, Consul and Traefik (./dev setup, with micromamba)")
+if not (PEERS / "clients/bin/traefik").exists() or not all(map(shutil.which, ("curl", "haproxy", "jq", "nft"))):
+    print("skipped: it needs curl, jq, nftables, HAProxy, Consul and Traefik (./dev setup, with micromamba)")
     sys.exit(77)
 if "HEARSAY_OWN_NET" not in os.environ:
     if subprocess.run(["unshare", "-nm", "ip", "link", "add", "type", "veth"], capture_output=True).returncode != 0:
