@@ -92,7 +92,12 @@ static void commands_of_supervisors_are_recognised(void **state)
     assert_true(stops_hearsay("systemctl,restart,hearsay-agent.service"));
     assert_true(stops_hearsay("systemctl,restart,hearsay@lan"));
     assert_true(stops_hearsay("supervisorctl,restart,hearsay:*"));
+    assert_true(stops_hearsay("docker,restart,hearsay-node1"));
+    assert_true(stops_hearsay("service,hearsay-lan,restart"));
+    assert_true(stops_hearsay("/bin/sh,/etc/init.d/hearsay.sh,restart"));
 
+    assert_false(stops_hearsay("docker,restart,hearsay-exporter"));
+    assert_false(stops_hearsay("systemctl,restart,hearsay-backup"));
     assert_false(stops_hearsay("systemctl,restart,hearsay-exporter"));
     assert_false(stops_hearsay("systemctl,restart,hearsay_agent_exporter.service"));
     assert_false(stops_hearsay("systemctl,stop,hearsay.timer"));

@@ -7,6 +7,7 @@
 #include "agent/handlers/processes.h"
 #include "core/base/bytes.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <signal.h>
 #include <unistd.h>
@@ -106,11 +107,28 @@ static bool is_suffix_of_agent(const char *suffix)
     return suffix[0] == '\0' || strchr("/:@", suffix[0]) != NULL || strcmp(suffix, "service") == 0;
 }
 
-static bool is_one_of(const char *word, const struct words *names)
+/* Containers and init scripts do not tell the agent its name, so hearsay-lan may well be it. */
+static bool hides_own_name(const struct words *command)
+{
+    for (size_t i = 0; i < command->count; i++) {
+        if (lists_has_name("docker,docker-compose,podman,service", bytes_of_string(last_part(command->at[i]))) ||
+            strstr(command->at[i], "/init.d/") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool may_be_suffix_of_agent(const char *suffix)
+{
+    return !isalpha((unsigned char)suffix[0]) && strstr(suffix, "exporter") == NULL;
+}
+
+static bool is_one_of(const char *word, const struct words *names, bool (*is_suffix)(const char *suffix))
 {
     for (size_t i = 0; i < names->count; i++) {
         size_t length = strlen(names->at[i]);
-        if (length > 0 && strncmp(word, names->at[i], length) == 0 && is_suffix_of_agent(word + length)) {
+        if (length > 0 && strncmp(word, names->at[i], length) == 0 && is_suffix(word + length)) {
             return true;
         }
     }
@@ -119,11 +137,12 @@ static bool is_one_of(const char *word, const struct words *names)
 
 bool asker_is_stop_command(const struct words *command, const struct words *names)
 {
+    bool (*is_suffix)(const char *) = hides_own_name(command) ? may_be_suffix_of_agent : is_suffix_of_agent;
     bool has_stop_word = false, has_name = false;
     for (size_t i = 0; i < command->count; i++) {
         const char *word = last_part(command->at[i]);
         has_stop_word |= lists_has_name(STOP_WORDS, bytes_of_string(word));
-        has_name |= i > 0 && is_one_of(word, names); /* `hearsay query restart` stops nothing */
+        has_name |= i > 0 && is_one_of(word, names, is_suffix); /* `hearsay query restart` stops nothing */
     }
     return has_stop_word && has_name;
 }
