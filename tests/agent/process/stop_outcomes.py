@@ -213,6 +213,17 @@ def the_timeout_spares_the_logger_and_the_background_function_of_bash(stage):
 
 
 @test
+def the_timeout_spares_what_a_program_starts_with_nohup(stage):
+    program = 'import subprocess as s; s.Popen(["nohup", "./worker", "daemons"]); s.call(["./worker", "scripts"])'
+    outlive_the_timeout(stage, f"{sys.executable} -S -c '{program}'", 1, Host.crash, data_dir=None)
+
+
+@test
+def the_timeout_spares_the_job_of_a_shell_that_hangs_on_a_pipe(stage):
+    outlive_the_timeout(stage, "./worker daemons & mkfifo pipe; echo $$ >>scripts; read -r line <pipe", 1, Host.crash, data_dir=None)
+
+
+@test
 def the_timeout_ends_a_stubborn_orphan_after_a_crash(stage):
     outlive_the_timeout(stage, "./worker daemons & trap '' TERM; ./worker scripts; true", 1, Host.crash, data_dir=None)
 
