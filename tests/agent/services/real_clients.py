@@ -11,6 +11,7 @@ import signal
 import subprocess
 import sys
 import threading
+import time
 from collections import Counter
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -236,16 +237,36 @@ def a_handler_drops_a_dead_server_during_a_large_import(stage: Stage) -> None:
     assert is_importing()
 
 
+def expect_whole_first_states(stage: Stage, seed: Agent, how: int, witnesses: list[Agent], **wanted: str) -> None:
+    """Restarts the seed once the witnesses miss it. Its handlers must write only the wanted word into each file.
+
+    A seed without a data directory waits 5 s, and the others need up to 3 s to find it. So if a stall uses up the whole wait, it gets
+    two more attempts."""
+    def written(name: str) -> list[str]:
+        return (stage.work / name).read_text().split()
+
+    for attempts_left in 2, 1, 0:
+        seed.stop(how)
+        within("the others miss it", lambda: all(len(one.run("members", "--status", "alive").splitlines()) == 2 for one in witnesses))
+        for name in wanted:
+            (stage.work / name).write_text("")
+
+        began = time.monotonic()
+        seed.start()
+        within("a handler runs", lambda: any(map(written, wanted)))
+        has_waited = time.monotonic() - began >= 5 and "--data-dir" not in seed.flags
+        within("all handlers have the state", lambda: all(written(name)[-1:] == [word] for name, word in wanted.items()))
+        if all(set(written(name)) == {word} for name, word in wanted.items()):
+            break
+        assert has_waited and attempts_left, (how, list(map(written, wanted)))
+    within("both get requests", lambda: has_shares(old=2, canary=2))
+
+
 def restart_seed(stage: Stage, seed: Agent, *signals: int, settings: tuple[str, ...] = ()) -> list[Agent]:
     servers = serve_behind(stage, seed.start(), *settings)
     for how in signals:
-        seed.stop(how)
-        if how != signal.SIGTERM:  # that restart is too quick for them to notice
-            within("the others miss it", lambda: all(len(one.run("members", "--status", "alive").splitlines()) == 2 for one in servers))
-        (stage.work / "counts").write_text("")
-        seed.start()
-        within("the handler runs", lambda: counts(stage))
-        assert set(counts(stage)) == {"2"} and requests(PROXY, 4) == {"old": 2, "canary": 2}, (how, counts(stage))
+        witnesses = [] if how == signal.SIGTERM else servers  # that restart is too quick for them to notice
+        expect_whole_first_states(stage, seed, how, witnesses, counts="2")
     return servers
 
 
@@ -272,13 +293,7 @@ def a_seed_that_remembers_nothing_gets_its_keys_and_servers_even_after_a_leave(s
     within("all have the key", lambda: all("config/mode" in one.call("kv list").stdout for one in servers))
 
     for how in signal.SIGINT, signal.SIGTERM, signal.SIGKILL:
-        seed.stop(how)
-        for file in keys, stage.work / "counts":
-            file.write_text("")
-        seed.start()
-        within("both handlers run", lambda: counts(stage) and keys.read_text())
-        assert set(keys.read_text().split()) == {"1"} and set(counts(stage)) == {"2"}, (how, keys.read_text(), counts(stage))
-        assert requests(PROXY, 4) == {"old": 2, "canary": 2}
+        expect_whole_first_states(stage, seed, how, [], counts="2", keys="1")
 
 
 def a_seed_that_joins_itself_waits_for_its_servers(stage: Stage) -> None:
