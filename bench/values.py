@@ -194,6 +194,9 @@ class Pair:
         self.write(*values)
         return time.monotonic() - began + seconds_until(lambda: self.far.count() >= self.written)
 
+    def warm_burst_s(self, count: int, size: int) -> float:
+        return math.inf if self.burst_s(count, size) == math.inf else self.burst_s(count, size)
+
     def slowest_s(self, per_second: int, size: int, seconds: int) -> float:
         """Only the oldest missing write is polled, since no later one can have waited longer."""
         began, sent, slowest = time.monotonic(), 0, 0.0
@@ -227,18 +230,18 @@ def goals() -> None:
 
 
 def sweep(round_trip_ms: int) -> None:
-    """A single value and a burst of each size, at 100 Mbit/s."""
+    """A single value and a burst of each size, at 100 Mbit/s. Each is sent twice, because the first time measures TCP's slow start."""
     cells = [(1, size) for size in SIZES] + [(min(BURST_VALUES, BURST_BYTES // size), size) for size in SIZES]
     with Link(100, round_trip_ms) as link:
         ours, theirs = Pair(link, Agent), Pair(link, Redis) if PEER else None
         for count, size in cells:
-            what, time_ms = f"{count:,} x {size:,} bytes, {round_trip_ms} ms", ours.burst_s(count, size) * 1e3
+            what, time_ms = f"{count:,} x {size:,} bytes, {round_trip_ms} ms", ours.warm_burst_s(count, size) * 1e3
             row(what, "ms", time_ms, "link", link.least_s(count * size) * 1e3)
             if time_ms == math.inf:  # it still fills the link
                 missed.append(what)
                 return
             if theirs:
-                row(what, "ms", time_ms, PEER, theirs.burst_s(count, size) * 1e3)
+                row(what, "ms", time_ms, PEER, theirs.warm_burst_s(count, size) * 1e3)
 
 
 signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the servers end too
