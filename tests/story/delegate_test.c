@@ -159,6 +159,21 @@ STORY(a_member_that_was_paused_replays_no_old_broadcasts)
     expect_each_once(c, 2);
 }
 
+STORY(a_member_that_was_paused_while_it_relayed_replays_nothing)
+{
+    begin(c, 3, plain);
+    send_numbers(c, n1, 0, 1, 14);
+    for (unsigned i = 0; i < 1000 && programs[2].messages == 0; i++) {
+        advance(c, ms(1));
+    }
+
+    freeze(c, n3);
+    advance(c, seconds(42));
+    thaw(c, n3);
+    expect_silence_after(c, seconds(60));
+    expect_each_once(c, 1);
+}
+
 STORY(the_same_bytes_are_a_new_message_after_the_window)
 {
     begin(c, 2, plain);

@@ -5,6 +5,7 @@
  */
 #include "core/detector/pauses.h"
 
+#include "core/spread/rumors.h"
 #include "core/turn/recorder.h"
 
 #define PAUSE_MENTIONED_US 30000000u
@@ -20,6 +21,9 @@ static void leave_out_pause(struct pauses *p, const struct membership *b, struct
     }
     if (attended > due + PAUSE_LONG_US) {
         turn->stale_until = now + PAUSE_BACKLOG_US;
+        if (turn->options->personality == HEARSAY_MEMBERLIST) {
+            rumors_drop_known(turn, RUMOR_EVENT); /* the others may have forgotten these broadcasts, and would deliver them again */
+        }
     }
     if (!turn->options->attended_time) {
         return;

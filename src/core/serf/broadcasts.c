@@ -48,7 +48,8 @@ enum broadcast_verdict broadcasts_judge(struct broadcasts *b, struct turn *turn,
     uint64_t hash = bytes_hash(message, 3);
     const struct seen_cell *first = seen_find(&b->seen, hash);
     uint64_t window_us = first != NULL && b->seen.added - first->number < STRAGGLERS_MESSAGES ? longest_us : usual_us;
-    if (first != NULL && turn->now - first->at < (is_own ? spreading_us(turn) : window_us)) {
+    bool has_waited = turn->host_now < turn->stale_until && !is_own;
+    if (first != NULL && (has_waited || turn->now - first->at < (is_own ? spreading_us(turn) : window_us))) {
         turn->counters->drop_event_duplicate++;
         return BROADCAST_DROP;
     }
@@ -65,5 +66,5 @@ enum broadcast_verdict broadcasts_judge(struct broadcasts *b, struct turn *turn,
         turn->counters->drop_queue_full++;
         return BROADCAST_DELIVER;
     }
-    return turn->host_now < turn->stale_until && !is_own ? BROADCAST_DELIVER : BROADCAST_RELAY;
+    return has_waited ? BROADCAST_DELIVER : BROADCAST_RELAY;
 }
