@@ -24,6 +24,7 @@
 #define QUESTION_BYTES 1024   /* a question takes at least so much of the window */
 #define DISK_PAUSE_US 10000u
 #define HANDING_OVER_US 1000000u /* a leave does not wait for an upload that has stood still for so long */
+#define LINE_STALLED_US 500000u /* after such a silence, beyond three round trips, another holder is asked for a medium value */
 #define FED_US 1000000u
 
 void fetch_init(struct fetch *s, struct membership *membership, struct exchange *exchange, const struct fetch_listener *listener,
@@ -151,6 +152,28 @@ static void give_up_on(struct fetch *s, struct turn *turn, struct want_source *s
     source->refusals = 0;
 }
 
+static void withdraw_questions(struct fetch *s, struct turn *turn, struct want_source *source)
+{
+    hang_up(s, turn, source);
+    for (struct want_offer *offer; (offer = wants_first(source, WANTS_ASKED)) != NULL;) {
+        wants_requeue(offer->want);
+    }
+}
+
+/* A frozen relay must not hold up what the other feeder has too. A second copy of a medium value costs little. */
+static uint64_t stalled_at(const struct turn *turn, const struct want_source *source)
+{
+    const struct want_offer *asked = wants_first(source, WANTS_ASKED);
+    bool is_medium = asked != NULL && !asked->want->what.is_event && asked->want->what.size <= FEED_VALUE_MAX;
+    for (unsigned i = 0; is_medium && i < WANT_OFFERS; i++) {
+        const struct want_source *other = asked->want->offers[i].source;
+        if (other != NULL && other != source && !other->has_stalled) {
+            return links_deadline(turn, source->stream, source->heard_at, LINE_STALLED_US + 3 * source->round_trip_us);
+        }
+    }
+    return UINT64_MAX;
+}
+
 static void dial(struct fetch *s, struct turn *turn, struct want_source *source)
 {
     source->stream = links_open(turn, MESSAGE_STORE, holder(s, source->slot)->identity);
@@ -265,7 +288,9 @@ static uint64_t next_work_at(const struct fetch *s, const struct turn *turn, con
         uint64_t ready = ready_at(s, turn, source, queue);
         at = ready > turn->now && ready < at ? ready : at;
     }
-    return at;
+
+    uint64_t stalled = stalled_at(turn, source);
+    return stalled < at ? stalled : at;
 }
 
 static void work(struct fetch *s, struct turn *turn)
@@ -273,6 +298,11 @@ static void work(struct fetch *s, struct turn *turn)
     for (struct want_source *source = s->wants.sources; source != NULL; source = source->next) {
         if (is_hopeless(s, turn, source)) {
             give_up_on(s, turn, source);
+        } else if (stalled_at(turn, source) <= turn->now) {
+            withdraw_questions(s, turn, source);
+            source->retry_at = turn->now + LINE_TURN_US;
+            source->refuses_only_repair = false;
+            source->has_stalled = true;
         }
     }
     serve_lines(s, turn);
@@ -335,10 +365,7 @@ bool fetch_on_closed(struct fetch *s, struct turn *turn, uint32_t stream)
         return false;
     }
     if (source->has_answered) { /* only the connection has failed, so we dial again */
-        hang_up(s, turn, source);
-        for (struct want_offer *offer; (offer = wants_first(source, WANTS_ASKED)) != NULL;) {
-            wants_requeue(offer->want);
-        }
+        withdraw_questions(s, turn, source);
     } else {
         give_up_on(s, turn, source);
     }

@@ -48,6 +48,7 @@ struct want_source {
     /* fetch.c keeps these. */
     uint32_t stream; /* 0 = none */
     bool is_connected, is_idle, has_answered;
+    bool has_stalled;         /* no other line is given up in its favour */
     bool refuses_only_repair; /* so retry_at does not hold for the other queues */
     uint32_t window, event_bytes, refusals;
     uint64_t dialled_at, heard_at, retry_at, round_trip_us;
