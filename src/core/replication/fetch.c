@@ -25,6 +25,7 @@
 #define DISK_PAUSE_US 10000u
 #define HANDING_OVER_US 1000000u /* a leave does not wait for an upload that has stood still for so long */
 #define LINE_STALLED_US 500000u /* after such a silence, beyond three round trips, another holder is asked for a medium value */
+#define BORROW_US 500000u
 #define FED_US 1000000u
 
 void fetch_init(struct fetch *s, struct membership *membership, struct exchange *exchange, const struct fetch_listener *listener,
@@ -76,6 +77,15 @@ void fetch_on_entry(struct fetch *s, struct turn *turn, uint64_t place, const st
     }
     if (is_fed && entry->value.size >= EXCHANGE_PACKET_MAX) {
         s->fed[entry->value.size > FEED_VALUE_SMALL] = (struct fed_mark){entry->version, turn->now + FED_US};
+    }
+}
+
+void fetch_on_feed(struct fetch *s, const struct turn *turn, uint32_t slot, uint32_t stream)
+{
+    struct want_source *source = wants_find_source(&s->wants, slot);
+    if (source != NULL && source->feed != stream) {
+        source->feed = stream;
+        source->borrow_at = turn->now + BORROW_US;
     }
 }
 
@@ -137,7 +147,9 @@ static void ask(struct fetch *s, struct turn *turn, struct want_offer *offer)
 static void hang_up(struct fetch *s, struct turn *turn, struct want_source *source)
 {
     if (source->stream != 0) {
-        links_close(turn, source->stream);
+        if (source->stream != source->feed || source->awaited_bytes > 0) {
+            links_close(turn, source->stream);
+        }
         s->lines--;
     }
     source->stream = 0;
@@ -189,6 +201,22 @@ static void dial(struct fetch *s, struct turn *turn, struct want_source *source)
     }
 }
 
+/* A relay may accept no connections. Then we ask on the one that it has opened. */
+static void borrow_feed(struct fetch *s, struct turn *turn, struct want_source *source)
+{
+    bool is_due = !source->is_connected && turn->now >= source->borrow_at && next_offer(s, turn, source) != NULL;
+    if (!is_due || !links_have_room(turn, source->feed)) {
+        return;
+    }
+
+    hang_up(s, turn, source);
+    s->lines++;
+    source->stream = source->feed;
+    source->is_connected = true;
+    source->dialled_at = source->heard_at = turn->now;
+    source->window = LINE_WINDOW_MAX; /* the feed ends soon after its last frame */
+}
+
 static uint64_t line_deadline(const struct turn *turn, const struct want_source *source)
 {
     if (source->is_idle) {
@@ -209,7 +237,7 @@ static bool is_hopeless(const struct fetch *s, const struct turn *turn, const st
 /* Does something wait that none of the open lines can bring? */
 static bool is_line_needed(const struct fetch *s, const struct turn *turn)
 {
-    for (const struct want_source *source = s->wants.sources; source != NULL && s->lines == FETCH_LINES; source = source->next) {
+    for (const struct want_source *source = s->wants.sources; source != NULL && s->lines >= FETCH_LINES; source = source->next) {
         const struct want_offer *next = source->stream == 0 ? next_offer(s, turn, source) : NULL;
         bool is_served = next == NULL;
         for (unsigned i = 0; i < WANT_OFFERS && !is_served; i++) {
@@ -283,7 +311,7 @@ static void serve_lines(struct fetch *s, struct turn *turn)
 
 static uint64_t next_work_at(const struct fetch *s, const struct turn *turn, const struct want_source *source)
 {
-    uint64_t at = source->stream != 0 ? line_deadline(turn, source) : turn->now + BUSY_US;
+    uint64_t at = source->is_connected ? line_deadline(turn, source) : turn->now + BUSY_US;
     for (enum want_queue queue = 0; queue < WANTS_ASKED; queue++) {
         uint64_t ready = ready_at(s, turn, source, queue);
         at = ready > turn->now && ready < at ? ready : at;
@@ -304,6 +332,7 @@ static void work(struct fetch *s, struct turn *turn)
             source->refuses_only_repair = false;
             source->has_stalled = true;
         }
+        borrow_feed(s, turn, source);
     }
     serve_lines(s, turn);
     wants_tidy(&s->wants, turn->memory);
@@ -345,6 +374,7 @@ bool fetch_on_connected(struct fetch *s, struct turn *turn, uint32_t stream)
     }
     source->is_connected = true;
     source->heard_at = turn->now;
+    source->borrow_at = UINT64_MAX;
     source->round_trip_us = turn->now - source->dialled_at;
     work(s, turn);
     return true;
@@ -366,6 +396,9 @@ bool fetch_on_closed(struct fetch *s, struct turn *turn, uint32_t stream)
     }
     if (source->has_answered) { /* only the connection has failed, so we dial again */
         withdraw_questions(s, turn, source);
+    } else if (!source->is_connected && links_have_room(turn, source->feed)) {
+        hang_up(s, turn, source);
+        source->borrow_at = 0;
     } else {
         give_up_on(s, turn, source);
     }
@@ -483,11 +516,12 @@ bool fetch_hands_over(const struct fetch *s, const struct turn *turn)
 }
 
 /* Notes the upload that begins on this stream. False: as many get this already as may. An upload lasts until the next on its stream. */
-static bool may_upload(struct fetch *s, uint32_t stream, uint64_t id, const struct entry *entry)
+static bool may_upload(struct fetch *s, const struct turn *turn, uint32_t stream, uint64_t id, const struct entry *entry)
 {
     uint32_t free_place = FETCH_UPLOADS, count = 0;
     for (uint32_t i = 0; i < FETCH_UPLOADS; i++) {
-        if (s->uploads[i].stream == stream || s->uploads[i].stream == 0) {
+        bool has_ended = s->uploads[i].stream == 0 || turn->links->moved_at(turn->links->context, s->uploads[i].stream) == 0;
+        if (s->uploads[i].stream == stream || has_ended) {
             free_place = s->uploads[i].stream == stream || free_place == FETCH_UPLOADS ? i : free_place;
             s->uploads[i].stream = 0;
         } else {
@@ -576,7 +610,8 @@ void fetch_on_fetch(struct fetch *s, struct turn *turn, uint32_t peer, uint32_t 
         struct fetch_body event = type == STORE_MESSAGE_IDS ? s->listener->find_event(s->context, turn, id) : (struct fetch_body){.kind = 0};
         if (entry == NULL && event.bytes.size == 0) {
             refuse(s, turn, stream, STORE_MESSAGE_NOT_FOUND);
-        } else if ((is_for_repair(s, entry) && s->exchange->pace.free_at > turn->now + PACE_DEBT_MAX_US) || !may_upload(s, stream, id, entry)) {
+        } else if ((is_for_repair(s, entry) && s->exchange->pace.free_at > turn->now + PACE_DEBT_MAX_US) ||
+                   !may_upload(s, turn, stream, id, entry)) {
             refuse(s, turn, stream, STORE_MESSAGE_BUSY);
         } else if (entry != NULL) {
             upload_entry(s, turn, peer, stream, entry);

@@ -59,6 +59,8 @@ void fetch_deinit(struct fetch *s, const struct hearsay_allocator *memory);
 void fetch_on_offer(struct fetch *s, struct turn *turn, uint32_t slot, const struct wanted *what);
 /* This version has arrived whole, so it need not be fetched. is_fed: it came through a feed (feeds.h). */
 void fetch_on_entry(struct fetch *s, struct turn *turn, uint64_t place, const struct hearsay_entry *entry, bool is_fed);
+/* A frame has come on this feed of the member. */
+void fetch_on_feed(struct fetch *s, const struct turn *turn, uint32_t slot, uint32_t stream);
 /* Is a member fetching a fresh write of this node? A leaving node waits for that. */
 bool fetch_hands_over(const struct fetch *s, const struct turn *turn);
 /* The member holds this large event, which we lack. */

@@ -47,6 +47,8 @@ struct want_source {
 
     /* fetch.c keeps these. */
     uint32_t stream; /* 0 = none */
+    uint32_t feed;   /* its feed to us, or 0. It serves as the line if we have no connection by borrow_at. */
+    uint64_t borrow_at;
     bool is_connected, is_idle, has_answered;
     bool has_stalled;         /* no other line is given up in its favour */
     bool refuses_only_repair; /* so retry_at does not hold for the other queues */
