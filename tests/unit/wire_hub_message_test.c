@@ -28,7 +28,7 @@ static struct hub_message write_any(struct rng *rng, size_t size)
     if (hub_message_is_cell(&m)) {
         m.to = any_address(rng);
     }
-    if (m.kind == HUB_HELLO || m.kind >= HUB_BEHIND) {
+    if (m.kind == HUB_HELLO || m.kind == HUB_BEHIND || hub_message_is_cell(&m)) {
         m.from = any_address(rng);
     }
     if ((m.kind >= HUB_WELCOME && m.kind <= HUB_ATTACH_HUB) || m.kind >= HUB_OPEN) {
