@@ -127,9 +127,12 @@ STORY(the_next_round_brings_a_lost_write_also_at_400_writes_a_second)
 {
     start_store(c, 2, with_store);
     for (unsigned written = 0; written < 5000;) {
+        uint64_t before = bytes_sent(c, n1);
         cut(c, n1, n2);
         write_keys(c, n1, written++, 1);
-        advance(c, ms(5));
+        while (bytes_sent(c, n1) == before) { /* a longer cut could take the next round too */
+            advance(c, 1);
+        }
         mend(c);
 
         for (unsigned i = 0; i < 110; i++, written += 4) {
