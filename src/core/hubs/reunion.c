@@ -61,13 +61,21 @@ void reunion_on_invitation(struct hubs *h, struct turn *turn, const struct uplin
     }
 }
 
+static bool has_lost_hubs(const struct hubs *h, const struct turn *turn)
+{
+    for (const struct uplink *u = h->uplinks; u < h->uplinks + HUBS_MAX; u++) {
+        if (uplink_works(u, turn)) {
+            return false;
+        }
+    }
+    return h->uplinks[0].hub != NULL;
+}
+
 /* A member that reaches none of its hubs gets no invitation. It trusts a seed that has the key, whoever had that address before. */
 void reunion_trust_seed(struct hubs *h, const struct turn *turn, uint32_t stream)
 {
     struct conversation *c = conversation_find(h->streams, stream);
-    const struct uplink *u = uplinks_attached(h);
-    bool has_lost_hubs = h->uplinks[0].hub != NULL && (u == NULL || !uplink_works(u, turn));
-    if (c != NULL && c->ticket != 0 && has_lost_hubs) {
+    if (c != NULL && c->ticket != 0 && has_lost_hubs(h, turn)) {
         pool_release(h->streams->pool, c->target);
         c->target = NULL;
     }
