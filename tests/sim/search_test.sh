@@ -83,6 +83,7 @@ done
 for seed in 3445 3743 6476 96221779; do # hubs and other members restart or move without their disks
     "$program" sim search --hubs --seed $seed
 done
+"$program" sim search --hubs --seed 223308299 --faults 2,3,10 # after an outage, a device's line only receives
 
 [ -n "${HEARSAY_LONG:-}" ] || exit 0
 "$program" sim search --seeds "$first..$last"
