@@ -93,6 +93,8 @@ static void commands_of_supervisors_are_recognised(void **state)
     assert_true(stops_hearsay("systemctl,restart,hearsay@lan"));
     assert_true(stops_hearsay("supervisorctl,restart,hearsay:*"));
     assert_true(stops_hearsay("docker,restart,hearsay-node1"));
+    assert_true(stops_hearsay("node,/usr/bin/pm2,restart,hearsay-lan"));
+    assert_true(stops_hearsay("kubectl,rollout,restart,statefulset/hearsay-prod"));
     assert_true(stops_hearsay("service,hearsay-lan,restart"));
     assert_true(stops_hearsay("/bin/sh,/etc/init.d/hearsay.sh,restart"));
 

@@ -107,12 +107,12 @@ static bool is_suffix_of_agent(const char *suffix)
     return suffix[0] == '\0' || strchr("/:@", suffix[0]) != NULL || strcmp(suffix, "service") == 0;
 }
 
-/* Containers and init scripts do not tell the agent its name, so hearsay-lan may well be it. */
+/* These supervisors and init scripts do not tell the agent its name, so hearsay-lan may well be it. */
 static bool hides_own_name(const struct words *command)
 {
+    static const char supervisors[] = "docker,docker-compose,podman,podman-compose,nerdctl,kubectl,nomad,pm2,monit,service";
     for (size_t i = 0; i < command->count; i++) {
-        if (lists_has_name("docker,docker-compose,podman,service", bytes_of_string(last_part(command->at[i]))) ||
-            strstr(command->at[i], "/init.d/") != NULL) {
+        if (lists_has_name(supervisors, bytes_of_string(last_part(command->at[i]))) || strstr(command->at[i], "/init.d/") != NULL) {
             return true;
         }
     }
