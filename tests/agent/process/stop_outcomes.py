@@ -224,6 +224,24 @@ def the_timeout_spares_the_job_of_a_shell_that_hangs_on_a_pipe(stage):
 
 
 @test
+def the_timeout_ends_only_the_pipeline_that_a_shell_waits_for(stage):
+    outlive_the_timeout(stage, "./worker daemons & ./worker scripts | cat & wait $!", 1, Host.crash, data_dir=None)
+
+
+@test
+def the_timeout_ends_an_orphan_that_ignores_sighup(stage):
+    script = 'trap "" HUP; ./worker daemons & ./worker scripts; true'
+    outlive_the_timeout(stage, f"sh -c '{script}'; true", 1, Host.crash, data_dir=None)
+
+
+@test
+def the_timeout_tells_bash_in_the_foreground_from_a_job(stage):
+    heeds_sigint = "env --default-signal=INT ./worker daemons"
+    script = f"./worker daemons & bash -c '{heeds_sigint} & ./worker scripts; true'; true"
+    outlive_the_timeout(stage, script, 2, Host.crash, data_dir=None)
+
+
+@test
 def the_timeout_ends_a_stubborn_orphan_after_a_crash(stage):
     outlive_the_timeout(stage, "./worker daemons & trap '' TERM; ./worker scripts; true", 1, Host.crash, data_dir=None)
 
