@@ -56,11 +56,24 @@ static bool comes_by_feed(const struct fetch *s, const struct turn *turn, const 
     return is_expected && what->size <= FEED_VALUE_MAX && what->how == 0;
 }
 
+/* Is this a value that the member's feed would only offer, because another member has written it? */
+static bool is_withheld(const struct fetch *s, uint32_t slot, const struct wanted *what)
+{
+    bool is_medium = !what->is_event && what->size > FEED_VALUE_SMALL && what->size <= FEED_VALUE_MAX;
+    uint32_t peer = is_medium ? peers_find_slot(&s->exchange->peers, slot) : PEERS_NONE;
+    return peer != PEERS_NONE && s->exchange->peers.list[peer].digest != what->origin;
+}
+
 void fetch_on_offer(struct fetch *s, struct turn *turn, uint32_t slot, const struct wanted *what)
 {
     if (!comes_by_feed(s, turn, what)) {
         turn->counters->drop_items_full += !wants_add(&s->wants, turn->memory, slot, what);
         timers_set(turn->timers, &s->timer, turn->now);
+
+        struct want_source *source = wants_find_source(&s->wants, slot);
+        if (source != NULL && !source->withholds) {
+            source->withholds = is_withheld(s, slot, what);
+        }
     }
 }
 
@@ -80,10 +93,11 @@ void fetch_on_entry(struct fetch *s, struct turn *turn, uint64_t place, const st
     }
 }
 
+/* A question resets a feed that its sender has closed, and what was still under way is lost. So we borrow a feed only if we must. */
 void fetch_on_feed(struct fetch *s, const struct turn *turn, uint32_t slot, uint32_t stream)
 {
     struct want_source *source = wants_find_source(&s->wants, slot);
-    if (source != NULL && source->feed != stream) {
+    if (source != NULL && source->withholds && source->feed != stream) {
         source->feed = stream;
         source->borrow_at = turn->now + BORROW_US;
     }

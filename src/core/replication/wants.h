@@ -50,6 +50,7 @@ struct want_source {
     uint32_t feed;   /* its feed to us, or 0. It serves as the line if we have no connection by borrow_at. */
     uint64_t borrow_at;
     bool is_connected, is_idle, has_answered;
+    bool withholds;           /* it has offered a medium value of another writer */
     bool has_stalled;         /* no other line is given up in its favour */
     bool refuses_only_repair; /* so retry_at does not hold for the other queues */
     uint32_t window, event_bytes, refusals;
