@@ -25,6 +25,7 @@
 #define DISK_PAUSE_US 10000u
 #define HANDING_OVER_US 1000000u /* a leave does not wait for an upload that has stood still for so long */
 #define LINE_STALLED_US 500000u /* after such a silence, beyond three round trips, another holder is asked for a medium value */
+#define SHUFFLED_OFFERS 64
 #define BORROW_US 500000u
 #define FED_US 1000000u
 
@@ -264,6 +265,21 @@ static bool is_line_needed(const struct fetch *s, const struct turn *turn)
     return false;
 }
 
+/* If all members asked in the order of the feeds, they would all get the same values, and have nothing to give to each other. */
+static struct want_offer *shuffled_offer(struct turn *turn, struct want_offer *first)
+{
+    const struct want_offer *end = &first->source->queues[WANTS_FRESH];
+    if (first != end->next || first->want->what.size > FEED_VALUE_MAX) {
+        return first;
+    }
+
+    struct want_offer *chosen = first, *offer = first->next;
+    for (unsigned count = 2; count <= SHUFFLED_OFFERS && offer != end; count++, offer = offer->next) {
+        chosen = rng_below(turn->rng, count) == 0 ? offer : chosen;
+    }
+    return chosen;
+}
+
 static void fill_window(struct fetch *s, struct turn *turn, struct want_source *source)
 {
     uint32_t paced = turn->options->repair_bytes_per_second / 8;
@@ -271,6 +287,8 @@ static void fill_window(struct fetch *s, struct turn *turn, struct want_source *
         if ((offer->want->what.how & INTAKE_FROM_REPAIR) != 0 && source->awaited_bytes >= paced) {
             return;
         }
+
+        offer = shuffled_offer(turn, offer);
         if (comes_by_feed(s, turn, &offer->want->what)) {
             wants_drop_offer(&s->wants, turn->memory, offer);
         } else {
