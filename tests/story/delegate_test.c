@@ -174,6 +174,19 @@ STORY(a_member_that_was_paused_while_it_relayed_replays_nothing)
     expect_each_once(c, 1);
 }
 
+STORY(a_short_pause_of_all_members_loses_no_broadcasts)
+{
+    begin(c, 10, plain);
+    send_numbers(c, n1, 0, 100, 100);
+    advance(c, ms(400));
+
+    freeze(c, everyone);
+    advance(c, seconds(3));
+    thaw(c, everyone);
+    expect_silence_after(c, seconds(30));
+    expect_each_once(c, 100);
+}
+
 STORY(the_same_bytes_are_a_new_message_after_the_window)
 {
     begin(c, 2, plain);
