@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Which cluster a node's data belongs to, and whether enough members are there. The driver keeps the id in the node's folders
- * and makes the calls of hearsay_set_cluster itself. doc/cluster.md has the rules.
+ * and makes the calls of hearsay_set_cluster itself. doc/reference/cluster.md has the rules.
  */
 #ifndef HEARSAY_CLUSTER_H
 #define HEARSAY_CLUSTER_H

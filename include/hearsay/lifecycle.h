@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The life cycle of a node: its state, what that state allows, and the rounds in which it joins. doc/cluster.md has the diagram.
+ * The life cycle of a node: its state, what that state allows, and the rounds in which it joins. doc/reference/cluster.md has the diagram.
  * Programs on the driver need only the first half. The driver makes the calls about seeds itself.
  */
 #ifndef HEARSAY_LIFECYCLE_H
