@@ -275,7 +275,7 @@ static struct want_offer *shuffled_offer(struct turn *turn, struct want_offer *f
 
     struct want_offer *chosen = first, *offer = first->next;
     for (unsigned count = 2; count <= SHUFFLED_OFFERS && offer != end; count++, offer = offer->next) {
-        chosen = rng_below(turn->rng, count) == 0 ? offer : chosen;
+        chosen = offer->want->what.size <= FEED_VALUE_MAX && rng_below(turn->rng, count) == 0 ? offer : chosen;
     }
     return chosen;
 }
