@@ -229,6 +229,16 @@ def the_timeout_ends_only_the_pipeline_that_a_shell_waits_for(stage):
 
 
 @test
+def the_timeout_spares_nohup_inside_a_job(stage):
+    outlive_the_timeout(stage, "bash -c 'cd . && nohup ./worker daemons & ./worker scripts & wait'", 1, Host.crash, data_dir=None)
+
+
+@test
+def the_timeout_takes_no_option_for_the_command_wait(stage):
+    outlive_the_timeout(stage, 'true --wait "$0"; ./worker scripts & sleep 999 & wait', 0, Host.crash, data_dir=None)
+
+
+@test
 def the_timeout_ends_an_orphan_that_ignores_sighup(stage):
     script = 'trap "" HUP; ./worker daemons & ./worker scripts; true'
     outlive_the_timeout(stage, f"sh -c '{script}'; true", 1, Host.crash, data_dir=None)
