@@ -153,7 +153,7 @@ STORY(a_member_that_was_paused_replays_no_old_broadcasts)
     begin(c, 3, plain);
     freeze(c, n3);
     send_numbers(c, n1, 0, 2, 14);
-    advance(c, seconds(42));
+    advance(c, seconds(62));
     thaw(c, n3);
     expect_silence_after(c, seconds(60));
     expect_each_once(c, 2);
@@ -168,10 +168,23 @@ STORY(a_member_that_was_paused_while_it_relayed_replays_nothing)
     }
 
     freeze(c, n3);
-    advance(c, seconds(42));
+    advance(c, seconds(62));
     thaw(c, n3);
     expect_silence_after(c, seconds(60));
     expect_each_once(c, 1);
+}
+
+STORY(a_member_that_relays_a_burst_after_a_short_pause_causes_no_duplicates)
+{
+    begin(c, 10, plain);
+    send_numbers(c, n1, 0, 30, 900);
+    advance(c, seconds(5));
+
+    freeze(c, n3);
+    advance(c, seconds(19));
+    thaw(c, n3);
+    expect_silence_after(c, seconds(120));
+    expect_each_once(c, 30);
 }
 
 STORY(a_short_pause_of_all_members_loses_no_broadcasts)
@@ -193,12 +206,12 @@ STORY(the_same_bytes_are_a_new_message_after_the_window)
     send_numbers(c, n1, 7, 1, 14);
     advance(c, seconds(10));
     send_numbers(c, n1, 7, 1, 14);
-    advance(c, seconds(21));
+    advance(c, seconds(41));
     expect(c, programs[1].heard[7] == 1, "an early repeat counts as a copy");
 
     send_numbers(c, n1, 7, 1, 14);
     advance(c, seconds(1));
-    expect(c, programs[1].heard[7] == 2, "a repeat after 30 s arrives");
+    expect(c, programs[1].heard[7] == 2, "a repeat after 50 s arrives");
 
     for (unsigned i = 0; i < 300; i++) {
         send_numbers(c, n1, 100 + i, 1, 4);

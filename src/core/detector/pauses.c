@@ -9,7 +9,7 @@
 #include "core/turn/recorder.h"
 
 #define PAUSE_MENTIONED_US 30000000u
-#define PAUSE_LONG_US 20000000u  /* the others remember a broadcast for 30 s, unless there are many */
+#define PAUSE_LONG_US 20000000u  /* the others remember a broadcast for 50 s, unless there are many */
 #define PAUSE_BACKLOG_US 500000u /* the host reads what has piled up within this time */
 
 static void leave_out_pause(struct pauses *p, const struct membership *b, struct turn *turn, uint64_t now)

@@ -7,7 +7,7 @@
 #include "core/spread/rumors.h"
 
 #define SPREADING_ROUNDS 10     /* of gossip; without a backlog, a message has reached everybody by then */
-#define STRAGGLERS_US 30000000u /* a member that was paused may send a copy so late … */
+#define STRAGGLERS_US 50000000u /* a member that was paused may send a copy so late … */
 #define STRAGGLERS_MESSAGES 256 /* … but after so many other messages, equal bytes are more likely a repeat */
 #define LAG_KEPT_MAX_US 120000000u
 #define QUEUES_REMEMBERED 16 /* the filter holds so many times queue_max */
