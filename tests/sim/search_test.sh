@@ -80,7 +80,7 @@ for wrong in '--seeds 5..1' '--seeds x' '--shard 3/2' '--nodes 1..5' '--faults 9
     [ "$(wc -l <"$work/why")" = 1 ] || fail "$wrong: $(cat "$work/why")"
 done
 
-for seed in 3445 3743 6476 96221779; do # hubs and other members restart or move without their disks
+for seed in 3445 3743 6476 900588 96221779; do # hubs and other members restart or move without their disks
     "$program" sim search --hubs --seed $seed
 done
 "$program" sim search --hubs --seed 223308299 --faults 2,3,10 # after an outage, a device's line only receives

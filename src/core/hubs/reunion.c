@@ -6,6 +6,7 @@
  */
 #include "core/hubs/hub_parts.h"
 
+#include "core/base/virtual_address.h"
 #include "core/streams/answers.h"
 #include "core/streams/conversations.h"
 
@@ -78,5 +79,14 @@ void reunion_trust_seed(struct hubs *h, const struct turn *turn, uint32_t stream
     if (c != NULL && c->ticket != 0 && has_lost_hubs(h, turn)) {
         pool_release(h->streams->pool, c->target);
         c->target = NULL;
+    }
+}
+
+/* A seed that accepts such a member's connection may be a hub that has moved to an address which we list for somebody else. */
+void reunion_note_seed(struct hubs *h, const struct turn *turn, uint32_t stream)
+{
+    const struct conversation *c = has_lost_hubs(h, turn) ? conversation_find(h->streams, stream) : NULL;
+    if (c != NULL && c->ticket != 0 && segments_is_apart(h, &c->address) && !address_is_virtual(&c->address)) {
+        h->unreached = address_normal(&c->address);
     }
 }
