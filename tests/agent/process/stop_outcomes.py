@@ -234,6 +234,12 @@ def the_timeout_spares_nohup_inside_a_job(stage):
 
 
 @test
+def the_timeout_spares_nohup_inside_a_job_that_has_a_trap(stage):
+    script = "sh -c 'echo $$ >>scripts; trap exit TERM; nohup ./worker daemons; true' & wait"
+    outlive_the_timeout(stage, script, 1, Host.crash, data_dir=None)
+
+
+@test
 def the_timeout_takes_no_option_for_the_command_wait(stage):
     outlive_the_timeout(stage, 'true --wait "$0"; ./worker scripts & sleep 999 & wait', 0, Host.crash, data_dir=None)
 
