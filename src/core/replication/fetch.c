@@ -265,17 +265,19 @@ static bool is_line_needed(const struct fetch *s, const struct turn *turn)
     return false;
 }
 
-/* If all members asked in the order of the feeds, they would all get the same values, and have nothing to give to each other. */
+/* If all members asked in the order of the writes, they would all get the same values, and have nothing to give to each other. Only
+ * values of a similar size overtake one another. */
 static struct want_offer *shuffled_offer(struct turn *turn, struct want_offer *first)
 {
     const struct want_offer *end = &first->source->queues[WANTS_FRESH];
-    if (first != end->next || first->want->what.size > FEED_VALUE_MAX) {
+    if (first != end->next || turn->population <= 2) {
         return first;
     }
 
+    uint32_t most = first->want->what.size <= FEED_VALUE_MAX ? FEED_VALUE_MAX : 2 * first->want->what.size;
     struct want_offer *chosen = first, *offer = first->next;
     for (unsigned count = 2; count <= SHUFFLED_OFFERS && offer != end; count++, offer = offer->next) {
-        chosen = offer->want->what.size <= FEED_VALUE_MAX && rng_below(turn->rng, count) == 0 ? offer : chosen;
+        chosen = offer->want->what.size <= most && rng_below(turn->rng, count) == 0 ? offer : chosen;
     }
     return chosen;
 }
