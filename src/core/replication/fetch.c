@@ -266,11 +266,12 @@ static bool is_line_needed(const struct fetch *s, const struct turn *turn)
 }
 
 /* If all members asked in the order of the writes, they would all get the same values, and have nothing to give to each other. Only
- * values of a similar size overtake one another. */
+ * values of a similar size overtake one another, and a large value does not wait for a burst that follows it. */
 static struct want_offer *shuffled_offer(struct turn *turn, struct want_offer *first)
 {
     const struct want_offer *end = &first->source->queues[WANTS_FRESH];
-    if (first != end->next || turn->population <= 2) {
+    bool begins_burst = first->source->is_idle || (!first->source->has_answered && first->source->awaited_bytes == 0);
+    if (first != end->next || turn->population <= 2 || (begins_burst && first->want->what.size > FEED_VALUE_MAX)) {
         return first;
     }
 
