@@ -86,6 +86,7 @@ done
 "$program" sim search --hubs --seed 223308299 --faults 2,3,10 # after an outage, a device's line only receives
 "$program" sim search --hubs --seed 901506 --faults 0,1,2,3,4
 "$program" sim search --hubs --seed 902220 --faults 12 # the only hubs of two sites get the addresses of other members
+"$program" sim search --hubs --seed 905168 --faults 0,1,6,7,8
 
 [ -n "${HEARSAY_LONG:-}" ] || exit 0
 "$program" sim search --seeds "$first..$last"
