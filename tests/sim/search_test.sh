@@ -87,6 +87,7 @@ done
 "$program" sim search --hubs --seed 901506 --faults 0,1,2,3,4
 "$program" sim search --hubs --seed 902220 --faults 12 # the only hubs of two sites get the addresses of other members
 "$program" sim search --hubs --seed 905168 --faults 0,1,6,7,8
+"$program" sim search --hubs --seed 905442 # a distant hub is declared dead as soon as it is met
 
 [ -n "${HEARSAY_LONG:-}" ] || exit 0
 "$program" sim search --seeds "$first..$last"
