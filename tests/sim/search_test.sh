@@ -88,6 +88,7 @@ done
 "$program" sim search --hubs --seed 902220 --faults 12 # the only hubs of two sites get the addresses of other members
 "$program" sim search --hubs --seed 905168 --faults 0,1,6,7,8
 "$program" sim search --hubs --seed 905442 # a distant hub is declared dead as soon as it is met
+"$program" sim search --hubs --seed 907654 --faults 0,1,2,3,4,5,6,7,8,9,10,11,12,13 # a site misses the move of its only hub
 
 [ -n "${HEARSAY_LONG:-}" ] || exit 0
 "$program" sim search --seeds "$first..$last"

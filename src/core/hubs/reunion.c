@@ -54,11 +54,41 @@ static void on_reunion_list(struct streams *s, struct turn *turn, struct convers
     conversation_drop(s, turn, c, true);
 }
 
-void reunion_on_invitation(struct hubs *h, struct turn *turn, const struct uplink *u)
+static void reunion_begin(struct hubs *h, struct turn *turn, const struct identity *member)
 {
     static const struct purpose reuniting = {.on_connected = on_reunion_connected, .on_list = on_reunion_list};
     if (may_meet_members(h, turn) && conversation_find(h->streams, h->reunion) == NULL) {
-        h->reunion = conversation_start(h->streams, turn, &reuniting, u->hub);
+        h->reunion = conversation_start(h->streams, turn, &reuniting, member);
+    }
+}
+
+void reunion_on_invitation(struct hubs *h, struct turn *turn, const struct uplink *u)
+{
+    reunion_begin(h, turn, u->hub);
+}
+
+static bool is_stranded(const struct hubs *h, const struct member *member)
+{
+    bool is_suspect = member->identity != NULL && member->state == MESSAGE_STATE_SUSPECT;
+    return is_suspect && directory_find(&h->routes, &member->identity->address) == NULL &&
+           !segments_is_apart(h, &member->identity->address);
+}
+
+/* A suspect in a hub's own segment that has no line may have missed the hub's move. It cannot be invited, so the hub visits it. */
+void reunion_on_tick(struct hubs *h, struct turn *turn)
+{
+    if (!h->is_hub || !h->is_anybody_apart || turn->now < h->visit_at) {
+        return;
+    }
+
+    h->visit_at = turn->now + REUNION_CHECK_US;
+    for (uint32_t i = 0; i < h->members->used; i++) {
+        h->visited = (h->visited + 1) % h->members->used;
+        const struct member *member = members_read(h->members, h->visited);
+        if (is_stranded(h, member)) {
+            reunion_begin(h, turn, member->identity);
+            return;
+        }
     }
 }
 
