@@ -477,7 +477,8 @@ static bool hear_item(struct fetch *s, struct turn *turn, uint32_t slot, struct 
 /* The window grows while answers come promptly. On a full link it shrinks, so that other holders can take over the rest. */
 static void adapt_window(struct want_source *source, const struct turn *turn, const struct want *w, uint32_t size)
 {
-    if (turn->now - w->asked_at < 3 * source->round_trip_us + LINE_QUEUE_US) {
+    bool is_worth_sharing = turn->population > 2 && size > FEED_VALUE_MAX;
+    if (turn->now - w->asked_at < 3 * source->round_trip_us + (is_worth_sharing ? 0 : LINE_QUEUE_US)) {
         source->window = source->window + 3 * size < LINE_WINDOW_MAX ? source->window + 3 * size : LINE_WINDOW_MAX;
     } else {
         source->window = source->window > size / 2 + QUESTION_BYTES ? source->window - size / 2 : QUESTION_BYTES;
