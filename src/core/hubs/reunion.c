@@ -8,6 +8,7 @@
 
 #include "core/base/virtual_address.h"
 #include "core/streams/answers.h"
+#include "core/streams/cluster_check.h"
 #include "core/streams/conversations.h"
 
 #define REUNION_CHECK_US 5000000u
@@ -54,17 +55,31 @@ static void on_reunion_list(struct streams *s, struct turn *turn, struct convers
     conversation_drop(s, turn, c, true);
 }
 
-static void reunion_begin(struct hubs *h, struct turn *turn, const struct identity *member)
+/* A suspect's address may have passed to another cluster, so a visit looks before it joins. */
+static void on_visit_list(struct streams *s, struct turn *turn, struct conversation *c, const struct push_pull *theirs)
 {
-    static const struct purpose reuniting = {.on_connected = on_reunion_connected, .on_list = on_reunion_list};
+    if (!c->is_looking) {
+        on_reunion_list(s, turn, c, theirs);
+    } else if (push_pull_names(theirs, pool_name(c->target))) {
+        cluster_check_trust(s, turn, c);
+    } else {
+        conversation_drop(s, turn, c, true);
+    }
+}
+
+static const struct purpose reuniting = {.on_connected = on_reunion_connected, .on_list = on_reunion_list};
+static const struct purpose visiting = {.on_connected = cluster_check_look_or_join, .on_list = on_visit_list};
+
+static void reunion_begin(struct hubs *h, struct turn *turn, const struct purpose *purpose, const struct identity *member)
+{
     if (may_meet_members(h, turn) && conversation_find(h->streams, h->reunion) == NULL) {
-        h->reunion = conversation_start(h->streams, turn, &reuniting, member);
+        h->reunion = conversation_start(h->streams, turn, purpose, member);
     }
 }
 
 void reunion_on_invitation(struct hubs *h, struct turn *turn, const struct uplink *u)
 {
-    reunion_begin(h, turn, u->hub);
+    reunion_begin(h, turn, &reuniting, u->hub);
 }
 
 static bool is_stranded(const struct hubs *h, const struct member *member)
@@ -86,7 +101,7 @@ void reunion_on_tick(struct hubs *h, struct turn *turn)
         h->visited = (h->visited + 1) % h->members->used;
         const struct member *member = members_read(h->members, h->visited);
         if (is_stranded(h, member)) {
-            reunion_begin(h, turn, member->identity);
+            reunion_begin(h, turn, &visiting, member->identity);
             return;
         }
     }
