@@ -229,7 +229,7 @@ static void borrow_feed(struct fetch *s, struct turn *turn, struct want_source *
     source->stream = source->feed;
     source->is_connected = true;
     source->dialled_at = source->heard_at = turn->now;
-    source->window = LINE_WINDOW_MAX; /* the feed ends soon after its last frame */
+    source->window = LINE_WINDOW_MAX; /* no other holder may be within reach */
 }
 
 static uint64_t line_deadline(const struct turn *turn, const struct want_source *source)

@@ -139,7 +139,7 @@ static const char *check_eager_writes(const struct eager_writes *e)
     for (unsigned i = 0; i < FEEDS; i++) {
         const struct feed *feed = &e->feeds.list[i];
         MUST(feed->next <= q->owed, "a feed never passes the end of its burst");
-        MUST(feed->stream == 0 || (feeds_are_open(&e->feeds) && feed->peer != PEERS_NONE), "the stream of a feed has a peer and a timer");
+        MUST(feed->stream == 0 || (e->feeds.timer.is_armed && feed->peer != PEERS_NONE), "the stream of a feed has a peer and a timer");
     }
     return NULL;
 }
