@@ -200,6 +200,36 @@ STORY(a_short_pause_of_all_members_loses_no_broadcasts)
     expect_each_once(c, 100);
 }
 
+STORY(a_suspended_cluster_resumes_its_broadcasts)
+{
+    begin(c, 10, plain);
+    send_numbers(c, n1, 0, 100, 100);
+    advance(c, ms(400));
+
+    freeze(c, everyone);
+    advance(c, seconds(600));
+    thaw(c, everyone);
+    expect_silence_after(c, seconds(60));
+    expect_each_once(c, 100);
+}
+
+STORY(a_member_that_slept_until_it_was_forgotten_replays_nothing)
+{
+    begin(c, 3, plain);
+    send_numbers(c, n1, 0, 1, 14);
+    for (unsigned i = 0; i < 1000 && programs[2].messages == 0; i++) {
+        advance(c, ms(1));
+    }
+
+    freeze(c, n3);
+    cut(c, n3, everyone);
+    advance(c, seconds(300));
+    mend(c);
+    thaw(c, n3);
+    expect_silence_after(c, seconds(60));
+    expect_each_once(c, 1);
+}
+
 STORY(the_same_bytes_are_a_new_message_after_the_window)
 {
     begin(c, 2, plain);

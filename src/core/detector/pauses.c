@@ -9,8 +9,30 @@
 #include "core/turn/recorder.h"
 
 #define PAUSE_MENTIONED_US 30000000u
-#define PAUSE_LONG_US 20000000u  /* the others remember a broadcast for 50 s, unless there are many */
-#define PAUSE_BACKLOG_US 500000u /* the host reads what has piled up within this time */
+#define PAUSE_LONG_US 20000000u    /* the others remember a broadcast for 50 s, unless there are many */
+#define PAUSE_BACKLOG_US 500000u   /* the host reads what has piled up within this time */
+#define PAUSE_VERDICT_US 10000000u /* within this time a node hears that the others have missed it */
+
+/* Members that kept running may have forgotten the queued broadcasts, and would deliver them again. Members that were paused too, as on a
+ * suspended machine, still need them. Only the former accuse this node or announce its return, so the broadcasts wait for such news. */
+static void hold_broadcasts(struct pauses *p, const struct membership *b, struct turn *turn, uint64_t now)
+{
+    rumors_hold_known(turn->rumors, RUMOR_EVENT);
+    p->held_until = now + PAUSE_VERDICT_US;
+    p->mentions = b->mentions;
+    turn->stale_until = now + PAUSE_BACKLOG_US;
+    turn->resent_until = p->held_until + PAUSE_VERDICT_US;
+}
+
+static void judge_held_broadcasts(struct pauses *p, const struct membership *b, struct turn *turn)
+{
+    bool was_missed = b->mentions != p->mentions;
+    if (turn->host_now >= (was_missed ? turn->stale_until : p->held_until)) {
+        rumors_end_hold(turn, RUMOR_EVENT, was_missed);
+        p->held_until = 0;
+        turn->resent_until = was_missed ? 0 : turn->resent_until;
+    }
+}
 
 static void leave_out_pause(struct pauses *p, const struct membership *b, struct turn *turn, uint64_t now)
 {
@@ -19,11 +41,11 @@ static void leave_out_pause(struct pauses *p, const struct membership *b, struct
     if (due == UINT64_MAX || attended <= due + grace) {
         return;
     }
-    if (attended > due + PAUSE_LONG_US) {
-        turn->stale_until = now + PAUSE_BACKLOG_US;
-        if (turn->options->personality == HEARSAY_MEMBERLIST) {
-            rumors_drop_known(turn, RUMOR_EVENT); /* the others may have forgotten these broadcasts, and would deliver them again */
-        }
+
+    uint64_t unnoticed_us = attended - (due > turn->now ? due : turn->now);
+    if (unnoticed_us > PAUSE_LONG_US && turn->options->personality == HEARSAY_MEMBERLIST) {
+        turn->slept_us += turn->options->attended_time ? 0 : unnoticed_us;
+        hold_broadcasts(p, b, turn, now);
     }
     if (!turn->options->attended_time) {
         return;
@@ -59,4 +81,8 @@ void pauses_set_time(struct pauses *p, const struct membership *b, struct turn *
     turn->host_now = now;
     turn->now = now - p->skipped_us;
     turn->pause_ms = now < p->paused_until ? p->last_pause_ms : 0;
+
+    if (p->held_until != 0) {
+        judge_held_broadcasts(p, b, turn);
+    }
 }

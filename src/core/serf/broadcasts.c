@@ -25,13 +25,14 @@ static uint64_t spreading_us(const struct turn *turn)
 
 void broadcasts_measure_lag(struct broadcasts *b, const struct turn *turn)
 {
-    if (b->seen.count == 0 || turn->now < b->measure_at) {
+    uint64_t now = turn_awake_us(turn);
+    if (b->seen.count == 0 || now < b->measure_at) {
         return;
     }
 
     uint64_t lag_us = rumors_oldest_us(turn, RUMOR_EVENT);
-    uint64_t until = turn->now + spreading_us(turn) + (lag_us < LAG_KEPT_MAX_US ? lag_us : LAG_KEPT_MAX_US);
-    b->measure_at = turn->now + gossip_round_us(turn) / 2;
+    uint64_t until = now + spreading_us(turn) + (lag_us < LAG_KEPT_MAX_US ? lag_us : LAG_KEPT_MAX_US);
+    b->measure_at = now + gossip_round_us(turn) / 2;
 
     /* A longer lag counts at once. A shorter one replaces it only if it would be remembered for clearly longer. */
     if (lag_us >= b->lag_us || until >= b->lag_until + spreading_us(turn)) {
@@ -45,26 +46,26 @@ enum broadcast_verdict broadcasts_judge(struct broadcasts *b, struct turn *turn,
     broadcasts_measure_lag(b, turn);
     uint64_t usual_us = spreading_us(turn) + 3 * b->lag_us, longest_us = usual_us > STRAGGLERS_US ? usual_us : STRAGGLERS_US;
 
-    uint64_t hash = bytes_hash(message, 3);
+    uint64_t hash = bytes_hash(message, 3), now = turn_awake_us(turn);
     const struct seen_cell *first = seen_find(&b->seen, hash);
-    uint64_t window_us = first != NULL && b->seen.added - first->number < STRAGGLERS_MESSAGES ? longest_us : usual_us;
-    bool has_waited = turn->host_now < turn->stale_until && !is_own;
-    if (first != NULL && (has_waited || turn->now - first->at < (is_own ? spreading_us(turn) : window_us))) {
+    bool may_straggle = first != NULL && (b->seen.added - first->number < STRAGGLERS_MESSAGES || turn->host_now < turn->resent_until);
+    uint64_t window_us = may_straggle ? longest_us : usual_us;
+    if (first != NULL && now - first->at < (is_own ? spreading_us(turn) : window_us)) {
         turn->counters->drop_event_duplicate++;
         return BROADCAST_DROP;
     }
 
     uint32_t most = QUEUES_REMEMBERED * turn->options->queue_max;
-    if (!seen_reserve(&b->seen, turn->memory, turn->now, longest_us, most)) {
+    if (!seen_reserve(&b->seen, turn->memory, now, longest_us, most)) {
         turn->counters->drop_no_memory++;
         return BROADCAST_DROP;
     }
-    seen_add(&b->seen, hash, turn->now);
+    seen_add(&b->seen, hash, now);
 
-    bool has_overflowed = b->seen.displaced_at != 0 && turn->now - b->seen.displaced_at < usual_us;
+    bool has_overflowed = b->seen.displaced_at != 0 && now - b->seen.displaced_at < usual_us;
     if (has_overflowed && !is_own) {
         turn->counters->drop_queue_full++;
         return BROADCAST_DELIVER;
     }
-    return has_waited ? BROADCAST_DELIVER : BROADCAST_RELAY;
+    return BROADCAST_RELAY;
 }

@@ -18,7 +18,7 @@ struct broadcasts {
 
 enum broadcast_verdict {
     BROADCAST_DROP,
-    BROADCAST_DELIVER, /* the filter has overflowed or this node was paused, so the others may have forgotten the message */
+    BROADCAST_DELIVER, /* the filter has overflowed, so the others may have forgotten the message */
     BROADCAST_RELAY    /* deliver it, and gossip it on */
 };
 
