@@ -206,6 +206,7 @@ const struct incident_rule incident_rules[] = {
     {"restart-loop", .of_member = rule_restart_loop},
     {"orderly-cycles", .of_member = rule_orderly_cycles},
     {"left", .of_member = rule_left},
+    {"address-lost-elsewhere", .of_facts = find_reported, CAUSE_ADDRESS_LOST, FACTS(ADDRESS_LOST)},
     {"send-refused", .of_facts = find_reported, CAUSE_SEND_REFUSED, FACTS(SEND_REFUSED)},
     {"process-gone", .of_member = rule_process_gone},
     {"own-stalls", .of_member = rule_own_stalls},
