@@ -54,7 +54,7 @@ class Delegate(unittest.TestCase):
         self.assertRaisesRegex(hearsay.Error, "512", node.set_meta, bytes(513))
         self.assertRaisesRegex(hearsay.Error, "16777216", node.set_local_state, bytes((16 << 20) + 1))
         for call in serf.broadcast, serf.set_meta, serf.set_local_state:
-            self.assertRaisesRegex(hearsay.Error, "personality", call, b"x")
+            self.assertRaisesRegex(hearsay.Error, 'personality="memberlist"', call, b"x")
         self.assertRaises(TypeError, node.broadcast, 5)
 
     def test_only_the_newest_unread_states_are_kept(self) -> None:
