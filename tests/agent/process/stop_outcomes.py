@@ -310,7 +310,7 @@ def status_names_an_orphan_without_a_data_directory(stage):
 
 
 @test
-def leave_keeps_its_connection_until_it_exits(stage):
+def leave_keeps_its_connection_until_it_exits(stage, **variables):
     """A container ends with that connection. A full pipe holds the command at its last output."""
     a = Host(stage).start()
     reader, writer = os.pipe2(os.O_NONBLOCK)
@@ -319,11 +319,17 @@ def leave_keeps_its_connection_until_it_exits(stage):
             os.write(writer, bytes(4096))
     os.set_blocking(writer, True)
 
-    leave = subprocess.Popen([PROGRAM, "leave"], stdin=subprocess.DEVNULL, stdout=writer, stderr=subprocess.DEVNULL)
+    leave = subprocess.Popen([PROGRAM, "leave"], stdin=subprocess.DEVNULL, stdout=writer, stderr=subprocess.DEVNULL,
+                             env={**os.environ, **variables})
     assert a.process.wait() == 0
     assert any("socket:" in os.path.realpath(fd) for fd in Path(f"/proc/{leave.pid}/fd").iterdir())
     os.read(reader, 4096)
     assert leave.wait() == 0
+
+
+@test
+def leave_keeps_its_connection_in_a_handler_too(stage):
+    leave_keeps_its_connection_until_it_exits(stage, SERF_EVENT="user")
 
 
 def retire_by_query(stage, then: str, **variables: str) -> Host:
