@@ -229,6 +229,12 @@ def the_timeout_ends_only_the_pipeline_that_a_shell_waits_for(stage):
 
 
 @test
+def the_timeout_spares_all_jobs_if_a_shell_waits_for_an_unknown_one(stage):
+    script = "echo $$ >>scripts; ./worker daemons & first=$!; ./worker daemons & wait $first"
+    outlive_the_timeout(stage, script, 2, Host.crash, data_dir=None)
+
+
+@test
 def the_timeout_spares_nohup_inside_a_job(stage):
     outlive_the_timeout(stage, "bash -c 'cd . && nohup ./worker daemons & ./worker scripts & wait'", 1, Host.crash, data_dir=None)
 
