@@ -7,14 +7,34 @@
 
 #include <hearsay/options.h>
 
+#include <stdio.h>
 #include <string.h>
 #include <sys/utsname.h>
 
-/* On a machine that is called "none", the word is its host name, as in `--advertise $(hostname)`. */
-static inline bool advertise_is_none(const char *advertise)
+/* Is a host called "none"? DNS is not asked, because a device must start without it, and some routers answer for every name. */
+static inline bool advertise_none_names_host(void)
 {
     struct utsname machine;
-    return advertise != NULL && strcmp(advertise, "none") == 0 && (uname(&machine) < 0 || strcmp(machine.nodename, "none") != 0);
+    bool is_found = uname(&machine) >= 0 && strcmp(machine.nodename, "none") == 0;
+    FILE *hosts = fopen("/etc/hosts", "re");
+    if (hosts == NULL) {
+        return is_found;
+    }
+
+    char line[4096], *rest = NULL;
+    while (!is_found && fgets(line, sizeof line, hosts) != NULL) {
+        line[strcspn(line, "#\r\n")] = '\0';
+        for (const char *word = strtok_r(line, " \t", &rest); word != NULL; word = strtok_r(NULL, " \t", &rest)) {
+            is_found |= strcmp(word, "none") == 0;
+        }
+    }
+    (void)fclose(hosts);
+    return is_found;
+}
+
+static inline bool advertise_is_none(const char *advertise)
+{
+    return advertise != NULL && strcmp(advertise, "none") == 0 && !advertise_none_names_host();
 }
 
 /* Says why a node with these options cannot use hubs, or returns NULL. */

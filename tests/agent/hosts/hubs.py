@@ -270,6 +270,12 @@ def wrong_settings_are_named(lab):
     accepted = device.call("unshare", "-u", sys.executable, "-c", renamed, PROGRAM, "validate", str(lab.work / "device.json"))
     assert accepted.returncode == 0, accepted
 
+    for line, code in (("192.168.1.2\tdevice none\n", 0), ("192.168.1.2 nonesuch # none\n", 1)):
+        (lab.work / "aliases").write_text(line)
+        script = 'mount --bind "$1/aliases" /etc/hosts && exec "$0" validate "$1/device.json"'
+        checked = device.call("unshare", "-m", "sh", "-c", script, PROGRAM, str(lab.work))
+        assert checked.returncode == code, checked
+
     hub.start(*HUB)
     expect_output(hub, "a hub needs the cluster's key", "status")
     hub.stop()
