@@ -99,6 +99,25 @@ def a_crash_repeats_a_script_even_if_its_handler_selects_events_missed(stage):
     expect("slow", "slow", "events-missed")
 
 
+@test
+def the_end_of_another_orphan_gives_a_script_no_third_run(stage):
+    a = Host(stage, f"user:slow,events-missed=echo $$ >>scripts; {SAY}; sleep 999", f"user:other=echo run >>others; {GATE}")
+    a.start_slow_script().send("other", "other")
+    within("both scripts run", lambda: words("others") and words("got"))
+    a.crash()
+    os.killpg(os.getpgid(int(words("scripts")[0])), signal.SIGKILL)
+
+    a.start()
+    expect("slow", "slow")
+    a.open_gate()
+    within("the agent has seen the orphan end", lambda: len(words("others")) >= 2)
+
+    a.crash()
+    kill_all_in(stage.work)
+    a.start()
+    expect("slow", "slow", "events-missed")
+
+
 def restart_during(stage, command: str) -> Host:
     write_program(f"{stage.work}/systemctl", SLOW)
     a = Host(stage, f"user=./{command}; true").start_slow_script(**MIXED)
