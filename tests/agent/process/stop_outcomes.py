@@ -104,6 +104,7 @@ def the_end_of_another_orphan_gives_a_script_no_third_run(stage):
     a = Host(stage, f"user:slow,events-missed=echo $$ >>scripts; {SAY}; sleep 999", f"user:other=echo run >>others; {GATE}")
     a.start_slow_script().send("other", "other")
     within("both scripts run", lambda: words("others") and words("got"))
+    a.await_journal()
     a.crash()
     os.killpg(os.getpgid(int(words("scripts")[0])), signal.SIGKILL)
 
