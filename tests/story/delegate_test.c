@@ -200,7 +200,7 @@ STORY(a_short_pause_of_all_members_loses_no_broadcasts)
     expect_each_once(c, 100);
 }
 
-STORY(a_suspended_cluster_resumes_its_broadcasts)
+static void suspend_during_burst(struct story *c)
 {
     begin(c, 10, plain);
     send_numbers(c, n1, 0, 100, 100);
@@ -209,6 +209,25 @@ STORY(a_suspended_cluster_resumes_its_broadcasts)
     freeze(c, everyone);
     advance(c, seconds(600));
     thaw(c, everyone);
+}
+
+STORY(a_suspended_cluster_resumes_its_broadcasts)
+{
+    suspend_during_burst(c);
+    expect_silence_after(c, seconds(60));
+    expect_each_once(c, 100);
+}
+
+STORY(a_suspended_cluster_resumes_its_broadcasts_although_all_change_their_meta)
+{
+    suspend_during_burst(c);
+    advance(c, seconds(1));
+    for (unsigned i = 1; i <= 10; i++) {
+        struct host *host = host_of(c, n(i));
+        expect(c, hearsay_set_meta(host->node, host_now(host), bytes_of_string("awake")) == HEARSAY_OK, "it sets its meta");
+        host_drain(host);
+    }
+
     expect_silence_after(c, seconds(60));
     expect_each_once(c, 100);
 }

@@ -20,6 +20,7 @@ static void hold_broadcasts(struct pauses *p, const struct membership *b, struct
     rumors_hold_known(turn->rumors, RUMOR_EVENT);
     p->held_until = now + PAUSE_VERDICT_US;
     p->mentions = b->mentions;
+    turn->slept_incarnation = members_at(&b->members, b->members.self)->incarnation;
     turn->stale_until = now + PAUSE_BACKLOG_US;
     turn->resent_until = p->held_until + PAUSE_VERDICT_US;
 }
