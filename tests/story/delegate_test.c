@@ -232,6 +232,16 @@ STORY(a_suspended_cluster_resumes_its_broadcasts_although_all_change_their_meta)
     expect_each_once(c, 100);
 }
 
+STORY(a_suspended_cluster_resumes_its_broadcasts_although_the_network_returns_late)
+{
+    suspend_during_burst(c);
+    cut(c, n1, everyone);
+    advance(c, seconds(2));
+    mend(c);
+    expect_silence_after(c, seconds(60));
+    expect_each_once(c, 100);
+}
+
 STORY(a_member_that_slept_until_it_was_forgotten_replays_nothing)
 {
     begin(c, 3, plain);

@@ -14,10 +14,10 @@
 #define PAUSE_VERDICT_US 10000000u /* within this time a node hears that the others have missed it */
 
 /* Members that kept running may have forgotten the queued broadcasts, and would deliver them again. Members that were paused too, as on a
- * suspended machine, still need them. Only the former accuse this node or announce its return, so the broadcasts wait for such news. */
+ * suspended machine, still need them. Only the former declare this node failed or announce its return, so we wait for such news. */
 static void hold_broadcasts(struct pauses *p, const struct membership *b, struct turn *turn, uint64_t now)
 {
-    rumors_hold_known(turn->rumors, RUMOR_EVENT);
+    rumors_hold(turn->rumors, RUMOR_EVENT);
     p->held_until = now + PAUSE_VERDICT_US;
     p->mentions = b->mentions;
     turn->slept_incarnation = members_at(&b->members, b->members.self)->incarnation;
