@@ -255,6 +255,12 @@ def the_timeout_spares_all_jobs_if_a_shell_waits_for_an_unknown_one(stage):
 
 
 @test
+def the_timeout_lets_a_trap_print_and_finish_after_a_crash(stage):
+    outlive_the_timeout(stage, "trap 'echo bye; echo trap >>got; exit' TERM; ./worker scripts; true", 0, Host.crash)
+    expect("slow", "end", "trap")
+
+
+@test
 def the_timeout_spares_nohup_inside_a_job(stage):
     outlive_the_timeout(stage, "bash -c 'cd . && nohup ./worker daemons & ./worker scripts & wait'", 1, Host.crash, data_dir=None)
 
