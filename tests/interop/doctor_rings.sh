@@ -86,6 +86,8 @@ pods mimir =3 =65
 says 0 'they agree' "$net.1" || ! has_line "$work/out" 'is unhealthy' || fail 'one fresh heartbeat is taken for a short period'
 pods mimir 3 =65
 expect 1 'assumes a timeout of 60 s' "$net.1"
+"$HEARSAY" inspect --timeout 2s "$net.1" >"$work/out"
+has_line "$work/out" 'mimir-2 is unhealthy' || fail 'inspect misses the hung instance'
 pods mimir 3 140
 expect 1 'mimir-2 is unhealthy' "$net.1"
 pods mimir 100 700

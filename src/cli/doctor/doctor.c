@@ -23,7 +23,6 @@
 #define PING_WAIT_MS 400
 #define PING_GAP_MS 250
 #define ROUNDS 4 /* at most, a fifth of the timeout or a second apart */
-#define HEARTBEAT_PAUSES 20 /* so many such pauses outlast Mimir's default period of 15 s */
 
 enum { DOCTOR_HEALTHY = 0, DOCTOR_FINDINGS = 1, DOCTOR_BLIND = 2, DOCTOR_AGAIN = -1, DOCTOR_AFTER_HEARTBEATS = -2 };
 
@@ -212,7 +211,7 @@ static int run(int count, char **arguments)
         struct rings earlier = {0};
         int pause_ms = (rules.timeout_ms < 5000 ? rules.timeout_ms : 5000) / 5;
         for (int round = 1; (answer = examine(&seeds, &rules, &earlier, round == ROUNDS)) < 0; round++) {
-            poll(NULL, 0, answer == DOCTOR_AGAIN ? pause_ms : HEARTBEAT_PAUSES * pause_ms);
+            poll(NULL, 0, answer == DOCTOR_AGAIN ? pause_ms : rings_heartbeat_wait_ms(rules.timeout_ms));
         }
         rings_free(&earlier);
         look_forget(&options);

@@ -7,6 +7,11 @@
 #include "cli/doctor/inspection.h"
 #include "cli/doctor/look.h"
 #include "cli/doctor/product.h"
+#include "cli/doctor/rings.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <unistd.h>
 
 #define PINGS 5
 #define PING_WAIT_MS 500
@@ -21,6 +26,21 @@ static void look_at(struct look *look, const struct places *places, const struct
         hearsay_inspect_destroy(look->inspection.look);
         *look = (struct look){.inspection = nothing, .place = places->at[i]};
         looks_run(look, 1, rules);
+    }
+}
+
+/* The first look stands if the member does not answer again. */
+static void look_again(struct look *look, struct look *second, const struct places *places, const struct look_rules *rules)
+{
+    fputs(isatty(STDERR_FILENO) ? "waiting for the next heartbeats\n" : "", stderr);
+    poll(NULL, 0, rings_heartbeat_wait_ms(rules->timeout_ms));
+    look_at(second, places, rules);
+
+    if (inspection_is_seen(&second->inspection)) {
+        hearsay_inspect_destroy(look->inspection.look);
+        *look = *second;
+    } else {
+        hearsay_inspect_destroy(second->inspection.look);
     }
 }
 
@@ -39,7 +59,15 @@ static int run(char *argument)
         !place_resolve(argument, "7946", &places)) {
         return EXIT_FAILED;
     }
+
+    struct rings earlier;
+    struct look second = look;
     look_at(&look, &places, &rules);
+    if (inspection_needs_heartbeats(&look.inspection, &earlier)) {
+        second.inspection.earlier = &earlier;
+        look_again(&look, &second, &places, &rules);
+    }
+
     const struct inspection *i = &look.inspection;
     if (is_json) {
         inspection_print_json(i);
@@ -47,6 +75,7 @@ static int run(char *argument)
         inspection_print_text(i);
     }
     hearsay_inspect_destroy(i->look);
+    rings_free(&earlier);
     look_forget(&options);
     return inspection_is_seen(i) ? EXIT_DONE : EXIT_FAILED;
 }

@@ -7,7 +7,10 @@
 
 #include <hearsay/inspect.h>
 
+struct rings;
+
 struct inspection {
+    const struct rings *earlier;    /* of a first look, or NULL */
     const char *address, *expected; /* expected personality, or NULL */
     bool has_key, has_label;
     struct hearsay_inspection *look;
@@ -59,6 +62,8 @@ bool inspection_is_refused_for(const struct inspection *i, const char *reason);
 void inspection_take_ack(struct inspection *i, uint64_t rtt_us, uint64_t clock_ms);
 /* One sentence about what went wrong and what to try next, or "" when all is well. */
 void inspection_finding(const struct inspection *i, char *out, size_t size);
+/* May an instance of a ring hang? Only a later look can tell. The caller frees *rings, which that look needs as `earlier`. */
+bool inspection_needs_heartbeats(const struct inspection *i, struct rings *rings);
 void inspection_print_text(const struct inspection *i);
 void inspection_print_json(const struct inspection *i);
 

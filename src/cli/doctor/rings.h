@@ -60,4 +60,10 @@ void rings_json(const struct rings *rings, struct text *items);
  * the timeout of each instance. Returns true if an instance may hang, and a later look could tell. */
 bool diagnosis_of_rings(const struct rings *rings, int64_t timeout_s, struct findings *f);
 
+/* The time between two looks. With the default timeout it outlasts Mimir's default period of 15 s. */
+static inline int rings_heartbeat_wait_ms(int timeout_ms)
+{
+    return 4 * (timeout_ms < 5000 ? timeout_ms : 5000);
+}
+
 #endif
