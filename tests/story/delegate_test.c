@@ -218,17 +218,37 @@ STORY(a_suspended_cluster_resumes_its_broadcasts)
     expect_each_once(c, 100);
 }
 
+static void change_all_meta(struct story *c)
+{
+    for (unsigned i = 1; i <= story_world(c)->host_count; i++) {
+        struct host *host = host_of(c, n(i));
+        expect(c, hearsay_set_meta(host->node, host_now(host), bytes_of_string("changed")) == HEARSAY_OK, "it sets its meta");
+        host_drain(host);
+    }
+}
+
 STORY(a_suspended_cluster_resumes_its_broadcasts_although_all_change_their_meta)
 {
     suspend_during_burst(c);
     advance(c, seconds(1));
-    for (unsigned i = 1; i <= 10; i++) {
-        struct host *host = host_of(c, n(i));
-        expect(c, hearsay_set_meta(host->node, host_now(host), bytes_of_string("awake")) == HEARSAY_OK, "it sets its meta");
-        host_drain(host);
-    }
-
+    change_all_meta(c);
     expect_silence_after(c, seconds(60));
+    expect_each_once(c, 100);
+}
+
+STORY(a_cluster_that_sleeps_again_and_again_spreads_its_broadcasts_and_meta)
+{
+    begin(c, 10, plain);
+    send_numbers(c, n1, 0, 100, 100);
+    advance(c, ms(400));
+    change_all_meta(c);
+
+    for (unsigned i = 0; i < 10; i++) {
+        freeze(c, everyone);
+        advance(c, seconds(30));
+        thaw(c, everyone);
+        advance(c, seconds(8));
+    }
     expect_each_once(c, 100);
 }
 

@@ -18,9 +18,15 @@
 static void hold_broadcasts(struct pauses *p, const struct membership *b, struct turn *turn, uint64_t now)
 {
     rumors_hold(turn->rumors, RUMOR_EVENT);
-    p->held_until = now + PAUSE_VERDICT_US;
+    bool is_waiting = p->held_until > turn->host_now; /* the wait goes on, or a node that often sleeps would never end it */
+    p->held_until = now + (is_waiting ? p->held_until - turn->host_now : PAUSE_VERDICT_US);
+
     p->mentions = b->mentions;
     turn->slept_incarnation = members_at(&b->members, b->members.self)->incarnation;
+    if (turn->slept_incarnation > 0 && rumors_tell_of(turn->rumors, pool_name(members_at(&b->members, b->members.self)->identity))) {
+        turn->slept_incarnation--; /* our last update is still spreading, and will come back too */
+    }
+
     turn->stale_until = now + PAUSE_BACKLOG_US;
     turn->resent_until = p->held_until + PAUSE_VERDICT_US;
 }
