@@ -61,7 +61,7 @@ static int run(char *argument)
     }
 
     struct rings earlier;
-    struct look second = look;
+    struct look second = look; /* while it is still unused */
     look_at(&look, &places, &rules);
     if (inspection_needs_heartbeats(&look.inspection, &earlier)) {
         second.inspection.earlier = &earlier;

@@ -17,11 +17,11 @@
  * suspended machine, still need them. Only the former declare this node failed or announce its return, so we wait for such news. */
 static void hold_broadcasts(struct pauses *p, const struct membership *b, struct turn *turn, uint64_t now)
 {
-    rumors_hold(turn->rumors, RUMOR_EVENT);
+    rumors_hold(turn->rumors, RUMOR_EVENT);           /* unsent ones too, or they would use up their copies before the network is back */
     bool is_waiting = p->held_until > turn->host_now; /* the wait goes on, or a node that often sleeps would never end it */
     p->held_until = now + (is_waiting ? p->held_until - turn->host_now : PAUSE_VERDICT_US);
 
-    p->mentions = b->mentions;
+    p->missed_signs = b->missed_signs;
     turn->slept_incarnation = members_at(&b->members, b->members.self)->incarnation;
     if (turn->slept_incarnation > 0 && rumors_tell_of(turn->rumors, pool_name(members_at(&b->members, b->members.self)->identity))) {
         turn->slept_incarnation--; /* our last update is still spreading, and will come back too */
@@ -33,7 +33,7 @@ static void hold_broadcasts(struct pauses *p, const struct membership *b, struct
 
 static void judge_held_broadcasts(struct pauses *p, const struct membership *b, struct turn *turn)
 {
-    bool was_missed = b->mentions != p->mentions;
+    bool was_missed = b->missed_signs != p->missed_signs;
     if (turn->host_now >= (was_missed ? turn->stale_until : p->held_until)) {
         rumors_end_hold(turn, RUMOR_EVENT, was_missed);
         p->held_until = 0;

@@ -15,7 +15,7 @@ struct pauses {
     uint64_t pauses_due;   /* the deadline that the last pause went past */
     uint64_t paused_until; /* until this host time, the causes of events mention the last pause */
     uint64_t held_until;   /* until this host time, the broadcasts from before a long pause wait; 0 = none do */
-    uint32_t mentions;     /* membership.mentions when they began to wait */
+    uint32_t missed_signs; /* membership.missed_signs when they began to wait */
     uint32_t last_pause_ms;
 };
 
