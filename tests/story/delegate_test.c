@@ -2,6 +2,7 @@
  *
  * What a program does with memberlist's Delegate: it broadcasts changes, and exchanges its whole state in each push/pull.
  */
+#include "core/node/node.h"
 #include "../lib/story.h"
 
 #include "core/base/bytes.h"
@@ -260,6 +261,23 @@ STORY(a_suspended_cluster_resumes_its_broadcasts_although_the_network_returns_la
     mend(c);
     expect_silence_after(c, seconds(60));
     expect_each_once(c, 100);
+}
+
+STORY(a_second_pause_at_the_end_of_the_hold_leaves_no_broadcast_stuck)
+{
+    begin(c, 10, plain);
+    for (unsigned i = 0; i < 2; i++) {
+        freeze(c, everyone);
+        advance(c, seconds(30));
+        thaw(c, everyone);
+        advance(c, ms(i == 0 ? 9990 : 250));
+    }
+
+    send_numbers(c, n1, 0, 20, 14);
+    expect_silence_after(c, seconds(30));
+    for (unsigned i = 1; i <= 10; i++) {
+        expect(c, host_of(c, n(i))->node->turn.rumors->queues[RUMOR_EVENT].count == 0, "n%u has sent all", i);
+    }
 }
 
 STORY(a_member_that_slept_until_it_was_forgotten_replays_nothing)

@@ -28,6 +28,9 @@ static void hold_broadcasts(struct pauses *p, const struct membership *b, struct
     }
 
     turn->stale_until = now + PAUSE_BACKLOG_US;
+    if (p->held_until < turn->stale_until) { /* nothing may be held after the hold has ended */
+        p->held_until = turn->stale_until;
+    }
     turn->resent_until = p->held_until + PAUSE_VERDICT_US;
 }
 
