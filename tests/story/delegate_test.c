@@ -175,6 +175,64 @@ STORY(a_member_that_was_paused_while_it_relayed_replays_nothing)
     expect_each_once(c, 1);
 }
 
+static void with_eager_copies(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_extensions(c, o, number);
+    o->eager = 1;
+}
+
+STORY(a_sender_that_was_paused_after_its_eager_copies_replays_nothing)
+{
+    begin(c, 3, with_eager_copies);
+    send_numbers(c, n1, 0, 1, 14);
+    for (unsigned i = 0; i < 1000 && programs[1].messages + programs[2].messages == 0; i++) {
+        advance(c, ms(1));
+    }
+
+    freeze(c, n1);
+    advance(c, seconds(62));
+    thaw(c, n1);
+    expect_silence_after(c, seconds(60));
+    expect_each_once(c, 1);
+}
+
+STORY(a_worker_that_is_hardly_ever_awake_sends_its_broadcasts)
+{
+    begin(c, 3, plain);
+    for (unsigned i = 0; i < 3; i++) {
+        send_numbers(c, n1, 5 * i, 5, 14);
+        freeze(c, n1);
+        advance(c, seconds(22));
+        thaw(c, n1);
+        advance(c, ms(300));
+    }
+
+    freeze(c, n1);
+    advance(c, seconds(5));
+    expect(c, programs[1].messages == 15 && programs[2].messages == 15, "both have all messages");
+}
+
+static void with_short_leave(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    plain(c, o, number);
+    o->leave_propagate_ms = 200;
+}
+
+STORY(a_worker_that_leaves_after_a_pause_sends_its_broadcasts)
+{
+    begin(c, 3, with_short_leave);
+    send_numbers(c, n1, 0, 5, 14);
+    freeze(c, n1);
+    advance(c, seconds(25));
+    thaw(c, n1);
+
+    leave(c, n1);
+    expect_told_within(c, seconds(10), n1, HEARSAY_LEAVE_DONE, nobody);
+    switch_off(c, n1);
+    advance(c, seconds(5));
+    expect(c, programs[1].messages == 5 && programs[2].messages == 5, "both have all messages");
+}
+
 STORY(a_member_that_relays_a_burst_after_a_short_pause_causes_no_duplicates)
 {
     begin(c, 10, plain);

@@ -17,7 +17,7 @@
  * suspended machine, still need them. Only the former declare this node failed or announce its return, so we wait for such news. */
 static void hold_broadcasts(struct pauses *p, const struct membership *b, struct turn *turn, uint64_t now)
 {
-    rumors_hold(turn->rumors, RUMOR_EVENT);           /* unsent ones too, or they would use up their copies before the network is back */
+    rumors_hold(turn->rumors, RUMOR_EVENT);
     bool is_waiting = p->held_until > turn->host_now; /* the wait goes on, or a node that often sleeps would never end it */
     p->held_until = now + (is_waiting ? p->held_until - turn->host_now : PAUSE_VERDICT_US);
 
