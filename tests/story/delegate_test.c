@@ -70,7 +70,7 @@ static void send_numbers(struct story *c, nodes who, unsigned first, unsigned co
 {
     struct host *host = host_of(c, who);
     for (unsigned i = first; i < first + count; i++) {
-        uint8_t message[1000] = {(uint8_t)(i >> 8), (uint8_t)i};
+        uint8_t message[1400] = {(uint8_t)(i >> 8), (uint8_t)i};
         expect(c, hearsay_broadcast(host->node, host_now(host), message, size) == HEARSAY_OK, "it broadcasts");
     }
     host_drain(host);
@@ -137,6 +137,17 @@ STORY(more_broadcasts_than_the_filter_holds_die_out_too)
         advance(c, ms(10));
     }
     expect_silence_after(c, seconds(30));
+}
+
+STORY(the_largest_broadcast_does_not_starve_behind_small_ones)
+{
+    begin(c, 2, with_extensions);
+    send_numbers(c, n1, 0, 1, host_of(c, n1)->node->options.packet_bytes_max - 5);
+    for (unsigned i = 1; i <= 10; i++) {
+        send_numbers(c, n1, i, 1, 14);
+        advance(c, ms(100));
+    }
+    expect(c, programs[1].heard[0] == 1, "it has arrived within a second");
 }
 
 STORY(a_broadcast_from_before_the_join_does_not_come_back)
