@@ -24,6 +24,7 @@
 #define QUESTION_BYTES 1024   /* a question takes at least so much of the window */
 #define DISK_PAUSE_US 10000u
 #define HANDING_OVER_US 1000000u /* a leave does not wait for an upload that has stood still for so long */
+#define FIRST_QUESTION_US 2000000u /* in this time a member hears an offer, connects and asks, unless it is far */
 #define LINE_STALLED_US 500000u /* after such a silence, beyond three round trips, another holder is asked for a medium value */
 #define SHUFFLED_OFFERS 64
 #define BORROW_US 500000u
@@ -540,8 +541,18 @@ static bool is_for_repair(const struct fetch *s, const struct entry *entry)
     return entry != NULL && merkle_epoch_of(entry_moment(entry)) <= s->exchange->replica->store.merkle.horizon;
 }
 
+void fetch_on_own(struct fetch *s, const struct turn *turn, uint64_t id)
+{
+    s->own.id = id;
+    s->own.until = turn->population > 1 ? turn->now + FIRST_QUESTION_US + 2 * turn->far_us : 0;
+}
+
 bool fetch_hands_over(const struct fetch *s, const struct turn *turn)
 {
+    if (turn->now < s->own.until) {
+        return true;
+    }
+
     for (uint32_t i = 0; i < FETCH_UPLOADS; i++) {
         if (s->uploads[i].stream != 0 && s->uploads[i].is_own_news &&
             turn->now < turn->links->moved_at(turn->links->context, s->uploads[i].stream) + HANDING_OVER_US + turn->far_us) {
@@ -570,7 +581,9 @@ static bool may_upload(struct fetch *s, const struct turn *turn, uint32_t stream
     }
     s->uploads[free_place].id = id;
     s->uploads[free_place].stream = stream;
-    s->uploads[free_place].is_own_news = entry != NULL && entry->origin == s->exchange->replica->origin && !is_for_repair(s, entry);
+    s->uploads[free_place].is_own_news =
+        entry != NULL ? entry->origin == s->exchange->replica->origin && !is_for_repair(s, entry) : id == s->own.id;
+    s->own.until = id == s->own.id ? 0 : s->own.until;
     return true;
 }
 

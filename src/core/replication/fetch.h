@@ -46,8 +46,12 @@ struct fetch {
     struct {
         uint64_t id;
         uint32_t stream;
-        bool is_own_news; /* a write of this node that no other may have yet */
+        bool is_own_news; /* a write or an event of this node that no other may have yet */
     } uploads[FETCH_UPLOADS];
+    struct { /* the newest large value or event of this node */
+        uint64_t id;
+        uint64_t until; /* the first question for it is expected until then; 0 = it has come */
+    } own;
     struct timer timer;
 };
 
@@ -61,7 +65,9 @@ void fetch_on_offer(struct fetch *s, struct turn *turn, uint32_t slot, const str
 void fetch_on_entry(struct fetch *s, struct turn *turn, uint64_t place, const struct hearsay_entry *entry, bool is_fed);
 /* A frame has come on this feed of the member. */
 void fetch_on_feed(struct fetch *s, const struct turn *turn, uint32_t slot, uint32_t stream);
-/* Is a member fetching a fresh write of this node? A leaving node waits for that. */
+/* This node has made a large value or event, which exists nowhere else until a member fetches it. id: the value's place, or the event's. */
+void fetch_on_own(struct fetch *s, const struct turn *turn, uint64_t id);
+/* Is a member fetching a fresh write or event of this node, or about to? A leaving node waits for that. */
 bool fetch_hands_over(const struct fetch *s, const struct turn *turn);
 /* The member holds this large event, which we lack. */
 void fetch_want_event(struct fetch *s, struct turn *turn, uint32_t slot, uint64_t id);

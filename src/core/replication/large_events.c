@@ -355,7 +355,11 @@ static hearsay_err send_marked(struct large_events *l, struct turn *turn, const 
     bytes_copy(data + HEAD_BYTES + name.size, payload.data, payload.size);
     struct fetch_body event = {FETCH_KIND_EVENT, bytes_of(data, size), *stamp};
     bool is_former = stamp->number != 0 && stamp->life != l->serf->histories[HISTORY_LARGE].life;
-    bool is_done = (is_former ? add_to_history : accept)(l, turn, id_of(turn, event.bytes), &event, MEMBERS_NONE);
+    uint64_t id = id_of(turn, event.bytes);
+    bool is_done = (is_former ? add_to_history : accept)(l, turn, id, &event, MEMBERS_NONE);
+    if (is_done && !is_former && !is_fallback(data)) {
+        fetch_on_own(l->fetch, turn, id);
+    }
     memory_free(turn->memory, data);
     return is_done ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
 }
