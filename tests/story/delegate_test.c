@@ -150,6 +150,15 @@ STORY(the_largest_broadcast_does_not_starve_behind_small_ones)
     expect(c, programs[1].heard[0] == 1, "it has arrived within a second");
 }
 
+STORY(small_broadcasts_do_not_starve_behind_the_largest_ones)
+{
+    begin(c, 2, plain);
+    send_numbers(c, n1, 1, 100, host_of(c, n1)->node->options.packet_bytes_max - 5);
+    send_numbers(c, n1, 0, 1, 14);
+    advance(c, ms(250));
+    expect(c, programs[1].heard[0] == 1, "it has arrived with the next round");
+}
+
 STORY(a_broadcast_from_before_the_join_does_not_come_back)
 {
     begin_apart(c, 2, plain);
