@@ -96,7 +96,13 @@ unfolds() { # an answer may be late, and the diagnosis may be about a later paus
 within "more lines with --all" unfolds
 grep -Eq '\(also h' "$work/out" && fail "--all gathers: $(cat "$work/out")"
 
-# intended
+# intended; h6 may still suspect h2 from its isolation, and the goodbye of a suspect may also be a force-leave
+trusts_h2() { # NUMBER
+    grep 'serf: [A-Za-z]*: h2 ' "$work/h$1.log" | tail -n 1 | grep -qv Suspect
+}
+for number in 1 3 5 6; do
+    within "h$number does not suspect h2" trusts_h2 $number
+done
 "$HEARSAY" leave -rpc-addr="$net.2:7373" >/dev/null || fail leave
 within "h2 leaves" sees 1 h2 left
 within "a goodbye" why 0 '^h2 left the cluster itself' h2
