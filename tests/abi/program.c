@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * A program of a release: compiled against the headers in tests/abi/released*, run with the library of today. Everything that the library
+ * A program of a release: compiled against its headers (see releases.sh), run with the library of today. Everything that the library
  * fills in has bytes behind it that must stay as they are. RELEASE counts the releases from 1; the headers of today come last.
  */
 #include <hearsay/hearsay_uv.h>
