@@ -5,7 +5,7 @@
 set -eu
 if [ -s "$1/left-out" ]; then
     awk -F '\t' '{ print "left out: " $1 ": needs " $2 }
-        END { print "./dev test --all installs what these " NR " tests need, and runs all tests." }' "$1/left-out"
+        END { print "./dev test --all installs what these " NR " tests need, and runs them too." }' "$1/left-out"
 fi
 is_confined=0
 unshare -m -n true 2>/dev/null || is_confined=1

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: MIT
 #
 # Plants known bugs one by one in a copy of the tree, and shows which check catches each: run.sh [NAME…]. Each bug is a patch in this folder.
-# `run.sh --sample BUILD` plants five that the commit chooses, and takes the object files of the unchanged tree from BUILD.
 # The exit code is 1 if a check fails without a bug, or if a bug does not apply, does not compile or survives.
 #
 # caught.txt names one check for each bug: a test, `TEST -- FUNCTION`, `story TOPIC --story TITLE`, or `search [FLAGS] SEED`.
@@ -16,11 +15,6 @@ root=$(CDPATH='' cd -- "$here/../.." && pwd)
 work=${HEARSAY_MUTANTS_BUILD:-$root/build-mutants}
 named=$*
 names=${named:-$(cd "$here" && printf '%s\n' *.patch | sed 's/\.patch$//')}
-compiled=''
-if [ "${1:-}" = --sample ]; then
-    compiled=$(realpath "$2") named='' names=$("$here/sample.sh" "$(git -C "$root" rev-parse 'HEAD^{tree}')")
-    export CC="$here/reuse.sh"
-fi
 search_seeds=${HEARSAY_MUTANTS_SEEDS:-20}
 limit_s=300                # a check that never ends has failed
 export MALLOC_PERTURB_=165 # freed memory is overwritten, as under Meson
@@ -136,9 +130,7 @@ for name in $names; do listed_check "$name"; done | sort -u >"$work/checks.txt"
 set --
 while read -r check; do set -- "$@" "$check"; done <"$work/checks.txt"
 echo "$# checks run without a bug"
-export HEARSAY_UNCHANGED="$compiled"
 compile "$@" || die "the tree does not compile; see $work/build.log"
-unset HEARSAY_UNCHANGED
 for check; do
     passes "$check" || die "\"$check\" fails without a bug, so it can catch none; see $work/check.log"
 done
