@@ -76,7 +76,7 @@ static int run_delete(char *argument)
 
 #define SHARED_FLAGS                                                                                                                       \
     {"copies", FLAG_TEXT, &copies, "COUNT", "wait until so many agents have it, on disk if this agent has one (default 1)"},                 \
-        {"timeout", FLAG_TEXT, &timeout, "SPAN", "longest wait for --copies (default 10s)"},                                                   \
+        {"timeout", FLAG_TEXT, &timeout, "DURATION", "longest wait for --copies (default 10s)"},                                               \
         COMMAND_FORMAT_FLAG("text prints nothing, json the version and how many have it (default text)"),                                  \
         COMMAND_RPC_FLAGS,                                                                                                                 \
     {                                                                                                                                      \
@@ -85,7 +85,7 @@ static int run_delete(char *argument)
 
 static const struct flag put_flags[] = {
     {"file", FLAG_TEXT, &file, "FILE", "read the value from this file"},
-    {"ttl", FLAG_TEXT, &ttl, "SPAN", "the entry expires everywhere after this time: 30s, 5m, 1h30m"},
+    {"ttl", FLAG_TEXT, &ttl, "DURATION", "the entry expires everywhere after this time: 30s, 5m, 1h30m"},
     SHARED_FLAGS,
 };
 

@@ -40,7 +40,7 @@ static int run(int count, char **arguments)
 }
 
 static const struct flag flags[] = {
-    {"timeout", FLAG_TEXT, &timeout, "SPAN", "longest wait for the result (default 60s)"},
+    {"timeout", FLAG_TEXT, &timeout, "DURATION", "longest wait for the result (default 60s)"},
     COMMAND_FORMAT_FLAG("how to print (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
