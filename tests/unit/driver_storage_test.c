@@ -688,7 +688,7 @@ static void batches_are_written_in_order_and_told_one_by_one(void **state)
     struct batches b = {0};
     struct storage *s = open_it();
     uv_loop_init(&loop);
-    b.commits = commits_start(&loop, s, on_done, &b);
+    b.commits = commits_start(&loop, s, COMMITS_CHECKPOINT_MS, on_done, &b);
     for (uint64_t i = 1; i <= 3; i++) {
         char value[8];
         snprintf(value, sizeof value, "v%llu", (unsigned long long)i);
@@ -728,7 +728,7 @@ static void a_long_log_is_moved_when_there_is_no_storm(void **state)
     uv_loop_t loop;
     struct storage *s = open_it();
     uv_loop_init(&loop);
-    struct commits *commits = commits_start(&loop, s, NULL, NULL);
+    struct commits *commits = commits_start(&loop, s, COMMITS_CHECKPOINT_MS, NULL, NULL);
     for (uint64_t i = 1; i <= 100; i++) { /* 5000 pages, of which 4000 are too many */
         commits_put(commits, &(struct hearsay_entry){.key = bytes("k"), .value = {value, sizeof value}, .version.hlc = i});
         commits_end(commits, i, 0, 0);
@@ -764,7 +764,7 @@ static void a_long_log_is_moved_after_a_storm(void **state)
     struct watch watch = {.looks = 0};
     struct storage *s = open_it();
     uv_loop_init(&loop);
-    struct commits *commits = commits_start(&loop, s, NULL, NULL);
+    struct commits *commits = commits_start(&loop, s, COMMITS_CHECKPOINT_MS, NULL, NULL);
     for (uint64_t i = 1; i <= 100; i++) {
         char key[8];
         snprintf(key, sizeof key, "%u", (unsigned)i);
@@ -777,6 +777,81 @@ static void a_long_log_is_moved_after_a_storm(void **state)
     uv_run(&loop, UV_RUN_DEFAULT);
     assert_true(watch.has_moved);
     end(&loop, commits);
+    storage_close(s);
+}
+
+/* ---- checkpoints ---- */
+
+static void write_one_more(void *context, uint64_t batch, const char *problem)
+{
+    struct commits **commits = context;
+    assert_null(problem);
+    commits_put(*commits, &(struct hearsay_entry){.key = bytes("k"), .value = bytes("the old write"), .version.hlc = batch + 1});
+    commits_end(*commits, batch + 1, 0, 0);
+}
+
+static void keep_turning(uv_idle_t *idle)
+{
+    (void)idle;
+}
+
+/* Runs the loop until store.db itself has the write and the shell's condition holds. Ends the commits. */
+static void await_checkpoint(uv_loop_t *loop, struct commits *commits, const char *condition)
+{
+    char command[200];
+    uv_idle_t turning;
+    uint64_t deadline = uv_now(loop) + 20000;
+    snprintf(command, sizeof command, "cd %s && sleep 0.01 && grep -q 'the old write' store.db && %s", folder, condition);
+    uv_idle_init(loop, &turning);
+    uv_idle_start(&turning, keep_turning);
+
+    while (system(command) != 0) {
+        assert_true(uv_now(loop) < deadline);
+        uv_run(loop, UV_RUN_NOWAIT);
+    }
+
+    uv_close((uv_handle_t *)&turning, NULL);
+    end(loop, commits);
+}
+
+static void an_idle_store_empties_its_log(void **state)
+{
+    (void)state;
+    uv_loop_t loop;
+    struct storage *s = open_it();
+    uv_loop_init(&loop);
+    struct commits *commits = commits_start(&loop, s, 50, NULL, NULL);
+
+    write_one_more(&commits, 0, NULL);
+    await_checkpoint(&loop, commits, "[ ! -s store.db-wal ]");
+    storage_close(s);
+}
+
+static void constant_writes_do_not_put_the_checkpoint_off(void **state)
+{
+    (void)state;
+    uv_loop_t loop;
+    struct storage *s = open_it();
+    uv_loop_init(&loop);
+    struct commits *commits = commits_start(&loop, s, 200, write_one_more, &commits);
+
+    write_one_more(&commits, 0, NULL);
+    write_one_more(&commits, 1, NULL); /* so a batch always waits */
+    await_checkpoint(&loop, commits, "true");
+    storage_close(s);
+}
+
+static void the_log_of_an_earlier_run_is_emptied_at_once(void **state)
+{
+    (void)state;
+    uv_loop_t loop;
+    struct storage *s = open_it();
+    storage_begin(s);
+    put(s, "k", "the old write", 1);
+    commit(s, 1);
+
+    uv_loop_init(&loop);
+    await_checkpoint(&loop, commits_start(&loop, s, COMMITS_CHECKPOINT_MS, NULL, NULL), "[ ! -s store.db-wal ]");
     storage_close(s);
 }
 
@@ -799,6 +874,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(batches_are_written_in_order_and_told_one_by_one, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(a_long_log_is_moved_when_there_is_no_storm, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(a_long_log_is_moved_after_a_storm, make_folder, remove_folder),
+        cmocka_unit_test_setup_teardown(an_idle_store_empties_its_log, make_folder, remove_folder),
+        cmocka_unit_test_setup_teardown(constant_writes_do_not_put_the_checkpoint_off, make_folder, remove_folder),
+        cmocka_unit_test_setup_teardown(the_log_of_an_earlier_run_is_emptied_at_once, make_folder, remove_folder),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,13 +11,15 @@
 
 #include <uv.h>
 
+#define COMMITS_CHECKPOINT_MS 50000 /* leaves a slow disk the rest of a minute */
+
 struct commits;
 
 /* The batch is on disk, or is not and error is the line that says why. */
 typedef void (*commits_done)(void *context, uint64_t batch, const char *error);
 
-/* The storage is used by commits alone from now on, until commits_stop. */
-struct commits *commits_start(uv_loop_t *loop, struct storage *storage, commits_done done, void *context);
+/* The storage is used by commits alone from now on, until commits_stop. A checkpoint begins at most checkpoint_ms after a commit. */
+struct commits *commits_start(uv_loop_t *loop, struct storage *storage, uint64_t checkpoint_ms, commits_done done, void *context);
 /* Adds to the batch that is being collected; everything is copied. */
 void commits_put(struct commits *commits, const struct hearsay_entry *entry);
 void commits_put_meeting(struct commits *commits, const struct hearsay_meeting *meeting);
