@@ -20,7 +20,7 @@ bool item_query_answer(struct hearsay_uv *uv, const struct hearsay_event *event)
 /* Repeats the install of this item if it has failed or had no handler. */
 void item_host_retry(struct hearsay_uv *uv, const char *id);
 
-enum item_lack { ITEM_NOT_STORED, ITEM_NOT_INSTALLED, ITEM_MISSING, ITEM_NOT_OFFERED };
+enum item_lack { ITEM_NOT_STORED, ITEM_NOT_INSTALLED, ITEM_MISSING, ITEM_NOT_OFFERED, ITEM_NOT_WITHDRAWN };
 /* Hears every second of each name whose newest version for this node is not in place. */
 typedef void (*item_lack_watcher)(enum item_lack lack, const char *name, const char *cause);
 void item_host_watch_lacks(struct hearsay_uv *uv, item_lack_watcher watcher);

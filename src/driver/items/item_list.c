@@ -81,6 +81,11 @@ static bool covers(const struct item_record *newer, const struct item_record *ol
     return newer->manifest.tags[0] == '\0' || strcmp(newer->manifest.tags, older->manifest.tags) == 0;
 }
 
+bool item_record_outdates(const struct item_record *newer, const struct item_record *older)
+{
+    return is_later_version(newer, older) && covers(newer, older);
+}
+
 static bool has_name(const struct item_record *r)
 {
     return r->memory == MEMORY_PUBLISHED || (r->stage >= STAGE_ACCEPTED && !r->is_for_others);
@@ -187,7 +192,7 @@ static enum victim_class class_of_victim(const struct item_record *r, const stru
     if (!outranks(r, other)) {
         return VICTIM_NONE;
     }
-    if (is_later_version(r, other) && covers(r, other)) {
+    if (item_record_outdates(r, other)) {
         return VICTIM_REPLACED;
     }
     if (other->install >= INSTALL_DUE && other->install <= INSTALL_RUNNING) {

@@ -33,6 +33,8 @@ enum item_effect {
     ITEM_REPLACES = 8  /* and this node does not need the older one either */
 };
 unsigned item_record_effects(const struct item_record *newer, const struct item_record *older);
+/* True if nobody needs the older version once the newer one is accepted. */
+bool item_record_outdates(const struct item_record *newer, const struct item_record *older);
 /* The effects of all versions on r. */
 unsigned item_list_effects(const struct item_list *l, const struct item_record *r);
 bool item_list_is_expired(const struct item_list *l, const struct item_record *r, uint64_t now_ms);
