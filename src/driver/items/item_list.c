@@ -143,6 +143,69 @@ uint64_t item_list_last_ms(const struct item_list *l, const char *name, uint64_t
     return 0;
 }
 
+/* ---- forgetting: it is safe only if all earlier versions have expired too ---- */
+
+static bool is_or_replaces_kept(const struct item_record *r)
+{
+    return r->replaces_kept || manifest_has(&r->manifest, MANIFEST_KEEPS);
+}
+
+bool item_list_was_kept(const struct item_list *l, const char *name)
+{
+    for (size_t i = 0; i < l->count; i++) {
+        if (strcmp(l->records[i]->manifest.name, name) == 0 && is_or_replaces_kept(l->records[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool item_list_mark_replacements(struct item_list *l, const char *name)
+{
+    bool follows_kept = false, has_added = false;
+    for (size_t i = l->count; i-- > 0;) {
+        struct item_record *r = l->records[i];
+        if (strcmp(r->manifest.name, name) != 0) {
+            continue;
+        }
+
+        if (!r->replaces_kept) {
+            r->replaces_kept = follows_kept || manifest_has(&r->manifest, MANIFEST_REPLACES_KEPT);
+            has_added |= item_record_adds_mark(r);
+        }
+        follows_kept = is_or_replaces_kept(r);
+    }
+    return has_added;
+}
+
+static bool is_only_remembered(const struct item_record *r)
+{
+    return !item_record_has_files(r) && r->memory != MEMORY_NONE;
+}
+
+static bool holds_kept_version_off(const struct item_record *r)
+{
+    return is_only_remembered(r) && r->memory >= MEMORY_KNOWN && r->replaces_kept;
+}
+
+void item_list_trim(const struct item_list *l, void (*forget)(void *context, struct item_record *r), void *context)
+{
+    size_t reserved = 0;
+    for (size_t i = 0; i < l->count && reserved < ITEM_LIST_RESERVED_MAX; i++) {
+        reserved += holds_kept_version_off(l->records[i]);
+    }
+
+    size_t taken = reserved;
+    for (size_t i = 0; i < l->count; i++) {
+        struct item_record *r = l->records[i];
+        if (reserved > 0 && holds_kept_version_off(r)) {
+            reserved--;
+        } else if (is_only_remembered(r) && ++taken > ITEM_LIST_REMEMBERED_MAX) {
+            forget(context, r);
+        }
+    }
+}
+
 /* ---- space ---- */
 
 static bool is_stalled_item(const struct item_record *r, uint64_t now_ms)

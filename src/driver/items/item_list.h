@@ -9,6 +9,7 @@
 
 #define ITEM_LIST_ON_DISK_MAX 1024
 #define ITEM_LIST_REMEMBERED_MAX 2816 /* items that are gone, but whose records stay on disk */
+#define ITEM_LIST_RESERVED_MAX 1024   /* so many of those are safe from other names, if they have replaced a kept version */
 #define ITEM_LIST_MAX 4096
 #define ITEM_PROBLEM_BYTES 160
 #define ITEM_AHEAD_MAX_MS 600000
@@ -42,6 +43,13 @@ bool item_list_is_expired(const struct item_list *l, const struct item_record *r
 bool item_list_is_ahead(const struct item_list *l, const struct item_record *r, uint64_t now_ms);
 /* The date of the newest version of this name that any member may have accepted, or 0. */
 uint64_t item_list_last_ms(const struct item_list *l, const char *name, uint64_t now_ms);
+
+/* True if any version of this name was sent to be kept, as far as the records tell. */
+bool item_list_was_kept(const struct item_list *l, const char *name);
+/* Sets replaces_kept in all versions of this name that follow a kept one. Returns true if that adds to what their manifests say. */
+bool item_list_mark_replacements(struct item_list *l, const char *name);
+/* Calls `forget` for each record that is beyond the limits for remembered items. */
+void item_list_trim(const struct item_list *l, void (*forget)(void *context, struct item_record *r), void *context);
 
 /* Why the item does not fit, or NULL. *is_for_now: that may change. */
 const char *item_list_refusal(const struct item_list *l, const struct item_record *r, uint64_t now_ms, bool *is_for_now);

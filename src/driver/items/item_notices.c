@@ -17,6 +17,16 @@ void item_notice_update(struct item_host *h, const struct item_record *r)
     (void)item_input(h, (struct input){.kind = r->memory >= MEMORY_KNOWN ? INPUT_ITEM_ADD : INPUT_ITEM_DROP, .text = id});
 }
 
+/* No hash covers a notice, so it can carry a mark that the manifest lacks. Older releases store that mark and pass it on. */
+static void put_notice_of(struct writer *w, const struct item_record *r)
+{
+    struct manifest head = r->manifest;
+    if (r->replaces_kept) {
+        manifest_set(&head, MANIFEST_REPLACES_KEPT);
+    }
+    manifest_put_notice(w, &head);
+}
+
 static void on_notice(struct item_host *h, const struct manifest *m)
 {
     struct item_record *r = item_list_find(&h->list, m->id);
@@ -26,6 +36,11 @@ static void on_notice(struct item_host *h, const struct manifest *m)
     }
     if (r == NULL) {
         return; /* the node fetches the notice again later */
+    }
+
+    if (manifest_has(m, MANIFEST_REPLACES_KEPT) && !r->replaces_kept) {
+        r->replaces_kept = h->has_unsaved_notices = true;
+        (void)item_list_mark_replacements(&h->list, r->manifest.name);
     }
     if (!item_record_has_files(r) && r->stage != STAGE_REJECTED && r->stage != STAGE_OBSOLETE) {
         item_learn(h, r);
@@ -60,7 +75,7 @@ bool item_notice_on_job(struct item_host *h, const struct hearsay_event *job)
         t->ticket = job->ticket;
         worker_put(&h->pieces, &t->work);
     } else if (r != NULL) {
-        manifest_put_notice(&w, &r->manifest);
+        put_notice_of(&w, r);
         (void)item_input(h, (struct input){.kind = INPUT_PIECE_DONE, .number = job->ticket, .flag = true, .bytes = writer_bytes(&w)});
     } else {
         item_end_job(h, job->ticket, job->type == HEARSAY_PIECE_WRITE);
@@ -74,12 +89,21 @@ static void run_remember(void *task)
     (void)item_files_remember(&t->host->files, bytes_of(t->bytes, t->size)); /* after a failure each item keeps its own files */
 }
 
+/* An item that has files is listed only for its mark. At the next start, its files tell the rest. */
+static enum item_state listed_memory(const struct item_record *r)
+{
+    if (!item_record_has_files(r)) {
+        return r->memory;
+    }
+    return r->memory >= MEMORY_KNOWN && item_record_adds_mark(r) ? MEMORY_KNOWN : MEMORY_NONE;
+}
+
 static void put_remembered(struct writer *w, const struct item_list *l, enum item_state memory, const char *mark)
 {
     for (size_t i = 0; i < l->count; i++) {
-        if (l->records[i]->memory == memory && !item_record_has_files(l->records[i])) {
+        if (listed_memory(l->records[i]) == memory) {
             writer_put(w, mark, strlen(mark));
-            manifest_put_notice(w, &l->records[i]->manifest);
+            put_notice_of(w, l->records[i]);
         }
     }
 }

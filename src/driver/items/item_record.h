@@ -52,6 +52,7 @@ struct item_record {
     struct manifest manifest;
     enum item_state stage, memory, install;
     bool is_for_others; /* this node passes it on without publishing it: its tags do not match, or a newer version is for this node */
+    bool replaces_kept; /* MANIFEST_REPLACES_KEPT applies, even if the sender did not know that */
     struct lone_date lone;
     uint64_t attempt; /* work for an earlier attempt is ignored */
     uint64_t seen_ms; /* an item that is dated later ranks as if it had been sent then */
@@ -68,6 +69,12 @@ void item_record_set_text(const char **field, const char *text);
 static inline bool item_record_has_files(const struct item_record *r)
 {
     return r->stage >= STAGE_PAUSED;
+}
+
+/* True if only the file of remembered items can keep replaces_kept across a restart. */
+static inline bool item_record_adds_mark(const struct item_record *r)
+{
+    return r->replaces_kept && !manifest_has(&r->manifest, MANIFEST_REPLACES_KEPT);
 }
 
 #endif

@@ -189,5 +189,6 @@ struct item_record *item_enter(struct item_host *h, const struct manifest *m)
     if (r != NULL && r->seen_ms == 0) {
         r->seen_ms = item_cluster_ms(h, NULL);
     }
+    h->has_unsaved_notices |= item_list_mark_replacements(&h->list, m->name);
     return r;
 }

@@ -18,7 +18,8 @@
 
 enum manifest_mark {
     MANIFEST_KEEPS = 'k',
-    MANIFEST_FOLLOWS = 'f', /* its date is no reading of a clock: it lies just after that of an earlier version */
+    MANIFEST_FOLLOWS = 'f',       /* its date is no reading of a clock: it lies just after that of an earlier version */
+    MANIFEST_REPLACES_KEPT = 'r', /* an earlier version of its name does not expire, so an absent member may bring that back */
     MANIFEST_WITHDRAWS = 'w'
 };
 
