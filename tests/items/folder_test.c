@@ -3,6 +3,7 @@
  * The driver's items with real files and real hashes. The lying member is a driver whose host was replaced by this test.
  */
 #include "driver/driver.h"
+#include "driver/items/item_files.h"
 #include "driver/items/manifest.h"
 #include "driver/items/lone_date.h"
 #include "../driver/world.h"
@@ -110,7 +111,7 @@ static void the_newest_of_a_name_stays_and_tapes_replay(void **state)
     world_until(w, b->events[HEARSAY_ITEM] == 1);
     send_file(b, "app", "small");
     world_until(w, a->events[HEARSAY_ITEM] == 2);
-    world_until(w, system("cmp small a/app && [ $(ls a/.hearsay | grep -Evc 'cluster|seeds') -eq 3 ]") == 0);
+    world_until(w, system("cmp small a/app && [ $(ls a/.hearsay | grep -Evc 'cluster|seeds|created') -eq 3 ]") == 0);
     tear_down(b);
     struct hearsay_tape_result result;
     assert_true(hearsay_tape_replay("b.t", NULL, NULL, NULL, &result, failure, sizeof failure));
@@ -144,9 +145,21 @@ static void items_expire_and_other_files_stay(void **state)
     tear_down(a);
     HOLDS_IN_SHELL("cmp small a/app && touch a/.hearsay/spool-1");
     start_with(w, 0, "items_max_age_s", 1);
-    world_until(w, system("[ \"$(find a -type f ! -name remembered ! -name cluster ! -name seeds)\" = a/notes ] && grep -q mine a/notes") ==
-                       0);
+    world_until(w, system("[ \"$(find a -type f ! -name remembered ! -name cluster ! -name seeds ! -name created)\" = a/notes ] && grep -q "
+                          "mine a/notes") == 0);
     assert_int_equal(a->events[HEARSAY_ITEM_FAILED], 0);
+}
+
+static void a_start_keeps_the_list_of_seeds(void **state)
+{
+    struct item_files files = {.is_cancelled = false};
+    (void)state;
+    HOLDS_IN_SHELL("mkdir -p a/.hearsay && touch a/.hearsay/seeds a/.hearsay/leftover");
+
+    assert_int_equal(item_files_open(&files, "a"), 0);
+    item_files_list(&files, NULL, NULL);
+    item_files_close(&files);
+    HOLDS_IN_SHELL("[ \"$(ls a/.hearsay)\" = seeds ]");
 }
 
 static void the_first_format_of_the_folder_is_read(void **state)
@@ -485,6 +498,7 @@ int main(void)
         FOLDER_TEST(the_newest_of_a_name_stays_and_tapes_replay),
         FOLDER_TEST(a_changed_file_is_not_passed_on),
         FOLDER_TEST(items_expire_and_other_files_stay),
+        FOLDER_TEST(a_start_keeps_the_list_of_seeds),
         FOLDER_TEST(the_first_format_of_the_folder_is_read),
         FOLDER_TEST(the_second_format_of_the_folder_is_read),
         FOLDER_TEST(an_item_is_reported_until_it_is_installed),
