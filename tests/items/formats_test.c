@@ -130,6 +130,35 @@ static void a_minority_of_wrong_clocks_changes_nothing(struct rng *rng)
     HOLDS(item_clock_majority_ms(&pair, now) == 0, "it passes another member's majority on");
 }
 
+static void retire(void *context, struct item_record *r)
+{
+    (void)context;
+    item_record_step(r, STEP_RETIRE);
+}
+
+static void other_names_do_not_displace_what_replaced_a_kept_version(struct rng *rng)
+{
+    static struct item_record records[ITEM_LIST_MAX];
+    struct item_list l = {.count = ITEM_LIST_MAX};
+    uint64_t one_in = 1 + rng_below(rng, 8);
+    for (size_t i = 0; i < l.count; i++) {
+        l.records[i] = &records[i];
+        records[i].stage = STAGE_DROPPED;
+        records[i].memory = MEMORY_KNOWN;
+        records[i].replaces_kept = rng_below(rng, one_in) == 0;
+    }
+
+    item_list_trim(&l, retire, NULL);
+
+    size_t marked = 0, remembered = 0;
+    for (size_t i = 0; i < l.count; i++) {
+        bool is_reserved = records[i].replaces_kept && ++marked <= ITEM_LIST_RESERVED_MAX;
+        HOLDS(!is_reserved || records[i].memory == MEMORY_KNOWN, "marked record %zu was forgotten", marked);
+        remembered += records[i].memory == MEMORY_KNOWN;
+    }
+    HOLDS(remembered == ITEM_LIST_REMEMBERED_MAX, "%zu records stay", remembered);
+}
+
 int main(int argc, char **argv)
 {
     static const struct property properties[] = {
@@ -137,6 +166,7 @@ int main(int argc, char **argv)
         {"the id covers every byte, and names stay inside", the_id_covers_every_byte_and_names_stay_inside},
         {"manifests alone do not empty the folder", manifests_alone_do_not_empty_the_folder},
         {"every evicted item had to go", every_evicted_item_had_to_go},
+        {"other names do not displace what replaced a kept version", other_names_do_not_displace_what_replaced_a_kept_version},
         {"a minority of wrong clocks changes nothing", a_minority_of_wrong_clocks_changes_nothing},
     };
     return property_main(argc, argv, properties, sizeof properties / sizeof properties[0]);
