@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: MIT
+"""Real agents on loopback addresses, each with a directory that stands for its disk."""
+import base64
+import hashlib
+import http.client
+import json
+import re
+import subprocess
+import time
+from pathlib import Path
+from typing import Any, Callable, Sequence
+
+import disk
+import recording
+from disk import Image
+from recording import Operation
+
+FIRST_KEY = base64.b64encode(b'the first key of the cluster....').decode()
+BOOT_SECONDS = 20
+
+
+class Failure(Exception):
+    """An agent has broken a promise."""
+
+
+def wait_for(condition: Callable[[], object], seconds: float) -> bool:
+    end, pause = time.monotonic() + seconds, 0.02
+    while not (result := condition()) and time.monotonic() < end:
+        time.sleep(pause)
+        pause = min(1.5 * pause, 1)
+    return bool(result)
+
+
+def digest(content: bytes) -> str:
+    return content.decode('latin-1') if len(content) < 20 else hashlib.sha256(content).hexdigest()[:12]
+
+
+class Host:
+    process: subprocess.Popen[bytes]
+    booted_from: Image
+
+    def __init__(self, program: str, folder: Path, number: int) -> None:
+        self.program = program
+        self.name, self.address = f'n{number}', f'127.0.0.{number}'
+        self.root = folder / self.name
+        self.log, self.trace, self.handled = (self.root.with_suffix(ending) for ending in ('.log', '.trace', '.handled'))
+        self.has_booted = False
+        self.given_key = FIRST_KEY
+        self.handled.touch()
+
+    def boot(self, image: Image, records: bool = False, environment: Sequence[str] = ()) -> None:
+        """Starts an agent on this image. Its uptime begins anew, as after a real boot."""
+        self.booted_from = image
+        disk.write_image(self.root, image)
+        shift = BOOT_SECONDS - int(time.monotonic())
+        command = ['unshare', '--time', f'--monotonic={shift}', f'--boottime={shift}', 'env', *environment,
+                   self.program, 'agent', '--node', self.name, '--store', '--encrypt', self.given_key, '--retry-interval', '1s',
+                   '--data-dir', f'{self.root}/data', '--items-dir', f'{self.root}/items',
+                   '--event-handler', f'user=echo "event $SERF_USER_EVENT" >>{self.handled}',
+                   '--event-handler', f'item=echo "item $HEARSAY_ITEM_ID" >>{self.handled}',
+                   '--event-handler', f'events-missed=echo "missed $HEARSAY_EVENT_FROM" >>{self.handled}',
+                   *(f'--{flag}={self.address}' for flag in ('bind', 'rpc-addr', 'http-addr')),
+                   *(f'--retry-join=127.0.0.{number}' for number in (1, 2, 3))]
+        with self.log.open('a') as log:
+            self.process = subprocess.Popen((recording.command(self.trace) if records else []) + command, stdout=log, stderr=log)
+        self.has_booted = True
+
+    def await_start(self) -> None:
+        if not wait_for(lambda: self.process.poll() is not None or self.http('GET', '/healthz')[0] == 200, 30):
+            raise Failure(f'{self.name} hangs at its start')
+        if self.process.poll() is not None:
+            last_words = self.log.read_text(errors='replace').splitlines()[-1].replace(f'{self.root}/', '')
+            raise Failure(f'{self.name} exits with {self.process.returncode}: {last_words}')
+
+    def kill(self) -> None:
+        """Also waits until strace has written its last lines."""
+        if self.has_booted and self.process.poll() is None:
+            tracer, = re.findall(r'TracerPid:\s*(\d+)', Path(f'/proc/{self.process.pid}/status').read_text())
+            self.process.kill()
+            self.process.wait()
+            wait_for(lambda: not Path('/proc', tracer).exists(), 30)
+
+    def operations(self) -> list[Operation]:
+        """What the ended agent and its scripts did. The model must arrive at the real files, or it has missed a call."""
+        def is_complete() -> bool:
+            modelled = disk.replay(recording.read(self.trace, self.root), self.booted_from).image('cache')
+            return disk.contents(modelled) == disk.contents(disk.read_image(self.root))
+
+        if not wait_for(is_complete, 30):
+            raise Failure(f'the recording does not explain the files of {self.name}: teach recording.py the missing call')
+        return recording.read(self.trace, self.root)
+
+    def run(self, *arguments: object, stdin: bytes = b'') -> bytes | None:
+        """The output of a command, or None if it fails."""
+        done = subprocess.run([self.program, *map(str, arguments), '--rpc-addr', self.address], input=stdin, capture_output=True, timeout=120)
+        return done.stdout if done.returncode == 0 else None
+
+    def http(self, method: str, path: str, body: bytes | None = None) -> tuple[int, bytes]:
+        connection = http.client.HTTPConnection(self.address, 7380, timeout=30)
+        try:
+            connection.request(method, path, body)
+            answer = connection.getresponse()
+            return answer.status, answer.read()
+        except (OSError, http.client.HTTPException):
+            return 0, b''
+        finally:
+            connection.close()
+
+    def get(self, path: str) -> Any:
+        status, body = self.http('GET', path)
+        return json.loads(body.decode(errors='replace')) if status == 200 else {}
+
+    def members(self) -> list[Any]:
+        return [member for member in self.get('/v1/members') if member['status'] == 'alive']
+
+    def is_ready(self) -> bool:
+        return self.http('GET', '/readyz')[0] == 200 and len(self.members()) == 3
+
+    def facts(self) -> dict[str, object]:
+        """What users see at this agent, named as in workload.py."""
+        facts: dict[str, object] = {}
+        for entry in self.get('/v1/kv/?prefix&partial').get('entries', []):
+            if not entry['key'].startswith('_service/'):
+                facts['kv/' + entry['key']] = digest(base64.b64decode(entry['value']))
+        for service in self.get('/v1/services?node=n1').get('services', []):
+            facts['service/' + service['id']] = service['port']
+            facts['maintenance/' + service['id']] = service['state'] == 'maintenance' or None
+        for member in self.members():
+            if member['name'] == 'n1':
+                facts.update(('tag/' + key, value) for key, value in member['tags'].items())
+        for path in (self.root / 'items').glob('[!.]*'):
+            try:
+                facts['item/' + path.name] = digest(path.read_bytes())
+            except FileNotFoundError:
+                pass
+        facts['key'] = self.primary_key()
+        return {fact: value for fact, value in facts.items() if value is not None}
+
+    def primary_key(self) -> str:
+        try:
+            return str(json.loads((self.root / 'data/keyring.json').read_bytes())[0])
+        except (OSError, ValueError):
+            return self.given_key
+
+    def runs_of(self, line: str) -> int:
+        return self.handled.read_text(errors='replace').splitlines().count(line)
