@@ -72,5 +72,5 @@ int64_t credentials_written_at(const char *path)
     struct stat facts;
     snprintf(original, sizeof original, "%s", path);
     credentials_name_originals(original, sizeof original);
-    return stat(original, &facts) == 0 ? facts.st_mtime : 0;
+    return stat(original, &facts) == 0 ? (int64_t)facts.st_mtim.tv_sec * 1000 + facts.st_mtim.tv_nsec / 1000000 : 0;
 }

@@ -12,7 +12,8 @@
 void credentials_apply(struct config *config);
 /* Replaces the paths of copies in a text by those of their originals. */
 void credentials_name_originals(char *text, size_t size);
-/* When a file was changed, in Unix seconds, or 0. The package's service reads copies, which are new at each start; the original counts. */
+/* When a file was changed, in Unix milliseconds, or 0. The package's service reads copies, which are new at each start; the original
+ * counts. */
 int64_t credentials_written_at(const char *path);
 
 #endif

@@ -11,8 +11,6 @@
 #include "core/base/join_fault.h"
 #include "driver/seek.h"
 
-#include <sys/stat.h>
-
 #define DELAY_MS 2000 /* peers that have the newer key get their chance first */
 #define PAUSE_MS 20000
 
@@ -57,12 +55,6 @@ static void begin_trial(void *part)
     }
 }
 
-static bool is_file_older(const struct config *config)
-{
-    struct stat keyring;
-    return config->key_written_at != 0 && stat(config->keyring_file, &keyring) == 0 && config->key_written_at < keyring.st_mtime;
-}
-
 /* Only the answer to our own join counts. Anybody can send us packets with another key. */
 static void on_join_result(void *part, const struct hearsay_event *event)
 {
@@ -103,7 +95,7 @@ void given_key_open(struct given_key *given, struct agent *agent)
     }
     explicit_bzero(&key, sizeof key);
     if (given->is_candidate) {
-        given->is_stale = is_file_older(config);
+        given->is_stale = persist_keyring_is_newer(config);
         agent_listen(agent, EVENT(HEARSAY_JOIN_RESULT), on_join_result, given);
         agent_listen(agent, EVENT(HEARSAY_MEMBER_JOIN), on_member, given);
     } else {
