@@ -112,7 +112,7 @@ static int rotate(struct client *client, const char *key)
 {
     char room[48];
     uint8_t fresh[32];
-    struct rotation rotation = {.key = key, .keeps_old = keeps_old, .ignores_failed = ignores_failed};
+    struct rotation rotation = {.key = key, .is_random = key == NULL, .keeps_old = keeps_old, .ignores_failed = ignores_failed};
     if (key == NULL) {
         if (getrandom(fresh, sizeof fresh, 0) != sizeof fresh) {
             return command_fail("the system provided no random bytes");
@@ -178,7 +178,7 @@ static const struct flag flags[] = {
     {"remove", FLAG_SECRET, &removed, "KEY|@FILE", "Serf's spelling of remove"},
     {"list", FLAG_SWITCH, &is_listing, NULL, "Serf's spelling of list"},
     {"keep-old", FLAG_SWITCH, &keeps_old, NULL, "rotate: stop before old keys are removed"},
-    {"ignore-failed", FLAG_SWITCH, &ignores_failed, NULL, "rotate: remove old keys although members are failed"},
+    {"ignore-failed", FLAG_SWITCH, &ignores_failed, NULL, "rotate: continue although that locks failed members out"},
     COMMAND_FORMAT_FLAG("how to print a list (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
@@ -193,7 +193,8 @@ const struct command command_keys = {
             "  remove   every member deletes KEY, which must not be in use\n"
             "  list     which keys are on how many members\n"
             "  rotate   installs KEY (a new one if none is given), uses it, removes all others; it stops as soon as a member\n"
-            "           does not confirm, and removes nothing while a member is failed\n\n"
+            "           does not confirm, and removes nothing while a member is failed. While a device behind hubs is failed,\n"
+            "           it stops before it uses KEY, unless --keep-old or --ignore-failed is given\n\n"
             "  A key is base64, or @FILE. Members keep a changed key over a restart if they were started with --keyring-file\n"
             "  or --data-dir; the command warns of those that do not.\n\n"
             "    hearsay keygen > new.key; hearsay keys rotate @new.key\n",

@@ -9,6 +9,7 @@
 #include "cli/keyring.h"
 #include "cli/plain.h"
 #include "cli/roster.h"
+#include "core/base/virtual_address.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -38,22 +39,56 @@ static bool step(struct client *client, const char *command, const char *key, co
     return is_done;
 }
 
-/* Whoever is failed now may come back. */
-static bool nobody_is_failed(struct client *client)
+static bool is_device(const struct roster_member *member)
+{
+    struct hearsay_address address;
+    return hearsay_address_parse(member->address, 0, &address) && address_is_virtual(&address);
+}
+
+/* Prints and counts them. Returns false if the agent does not answer. */
+static bool list_failed(struct client *client, bool only_devices, size_t *failed)
 {
     struct roster roster;
-    size_t failed = 0;
     if (!roster_ask(&roster, client, "members", bytes_of(NULL, 0))) {
         return false;
     }
     for (size_t i = 0; i < roster.count; i++) {
-        if (strcmp(roster.at[i].status, "failed") == 0) {
+        if (strcmp(roster.at[i].status, "failed") == 0 && (!only_devices || is_device(&roster.at[i]))) {
             plain_tame(roster.at[i].name);
             fprintf(stderr, "failed member: %s\n", roster.at[i].name);
-            failed++;
+            ++*failed;
         }
     }
     roster_free(&roster);
+    return true;
+}
+
+/* The switch already locks a failed member out. A server can be given the new key, but perhaps nobody can log in to a device. */
+static bool can_switch(struct client *client, const struct rotation *rotation)
+{
+    size_t failed = 0;
+    if (rotation->ignores_failed || rotation->keeps_old) {
+        return true;
+    }
+    if (!list_failed(client, true, &failed)) {
+        return false;
+    }
+
+    if (failed > 0) {
+        command_fail("the new key would lock out %zu failed device%s, so the primary key was not changed. Run this command again when no"
+                     " device is failed. If one is gone for good, run `hearsay force-leave NAME`. Use --ignore-failed to rotate now",
+                     failed, failed == 1 ? "" : "s");
+    }
+    return failed == 0;
+}
+
+/* Whoever is failed now may come back. */
+static bool nobody_is_failed(struct client *client)
+{
+    size_t failed = 0;
+    if (!list_failed(client, false, &failed)) {
+        return false;
+    }
     if (failed > 0) {
         command_fail("%zu failed member%s only the old key, so it was not removed; all others use the new key. A failed member needs the"
                      " new key before it can return: put it into that member's key file or keyring file, and restart it; `hearsay keys list`"
@@ -131,7 +166,13 @@ int rotation_run(struct client *client, const struct rotation *rotation)
         keyring_warn_of_unkept(&k);
     }
     keyring_free(&k);
-    if (!is_fine || !step(client, "install-key", rotation->key, "Installing the new key", "all members still use the old key")
+
+    /* Random keys of repeated attempts would fill the keyrings. A given key is installed in any case, since key files may have it already. */
+    if (!is_fine || (rotation->is_random && !can_switch(client, rotation))) {
+        return EXIT_FAILED;
+    }
+    if (!step(client, "install-key", rotation->key, "Installing the new key", "all members still use the old key")
+        || !can_switch(client, rotation)
         || !step(client, "use-key", rotation->key, "Changing the primary key", "nothing was removed, and all members can still talk")) {
         return EXIT_FAILED;
     }

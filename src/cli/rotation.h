@@ -9,8 +9,9 @@
 
 struct rotation {
     const char *key;      /* the new one */
+    bool is_random;       /* the command has made the key, so each attempt has another */
     bool keeps_old;       /* stop before anything is removed */
-    bool ignores_failed;  /* members that failed do not hinder the removal */
+    bool ignores_failed;  /* members that failed hinder neither the switch nor the removal */
 };
 
 /* Installs the new key everywhere, has everybody use it, removes all others; stops at the first step that not every member confirmed.
