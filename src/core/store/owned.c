@@ -40,19 +40,26 @@ bool owned_may_write(const struct replica *s, const struct members *m, const str
     return !owned_is_key(entry->key) || is_allowed(s, m, entry, s->origin);
 }
 
-/* What we last said of it, or that there is no such thing. */
+bool owned_write_again(struct replica *s, struct turn *turn, struct hearsay_bytes key)
+{
+    const struct entry *ours = store_find(&s->store, entry_place(&s->store.keys, key), key);
+    struct hearsay_entry again = {.key = key, .is_tombstone = true};
+    if (ours != NULL) {
+        again = entry_view(ours);
+    }
+
+    uint64_t now = hlc_now(&s->hlc, turn->host_now);
+    uint64_t ttl_ms = !again.is_tombstone && again.expires_hlc > now ? hlc_ms(again.expires_hlc - now) + 1 : 0;
+    return replica_put(s, turn, &again, ttl_ms, 1, NULL) == HEARSAY_OK;
+}
+
 static void refute(struct owned *owned, struct replica *s, struct turn *turn, const struct hearsay_entry *claim)
 {
     if (turn->now < owned->refute_at || !hlc_witness(&s->hlc, turn->host_now, claim->version.hlc)) {
         return;
     }
     owned->refute_at = turn->now + turn_ms(REFUTE_EVERY_MS);
-    const struct entry *ours = store_find(&s->store, entry_place(&s->store.keys, claim->key), claim->key);
-    struct hearsay_entry again = {.key = claim->key, .is_tombstone = true};
-    if (ours != NULL) {
-        again = entry_view(ours);
-    }
-    (void)replica_put(s, turn, &again, 0, 1, NULL); /* when that cannot be, the claim comes again */
+    (void)owned_write_again(s, turn, claim->key); /* when that cannot be, the claim comes again */
 }
 
 bool owned_may_take(struct owned *owned, struct replica *s, const struct members *m, struct turn *turn, const struct hearsay_entry *entry)

@@ -31,6 +31,8 @@ static inline bool owned_is_service(struct hearsay_bytes key)
 
 /* May this node write it? */
 bool owned_may_write(const struct replica *s, const struct members *m, const struct hearsay_entry *entry);
+/* Writes what we last said of our key with a new version, or that there is no such key. False if that must wait. */
+bool owned_write_again(struct replica *s, struct turn *turn, struct hearsay_bytes key);
 /* May it be taken from others? Counts and refutes what is refused. */
 bool owned_may_take(struct owned *owned, struct replica *s, const struct members *m, struct turn *turn, const struct hearsay_entry *entry);
 
