@@ -123,6 +123,23 @@ STORY(a_steady_flow_near_the_capacity_of_gossip_arrives_once)
     expect_each_once(c, MESSAGES);
 }
 
+STORY(a_busy_cluster_delivers_a_repeated_broadcast)
+{
+    begin(c, 5, plain);
+    for (unsigned i = 0; i < MESSAGES; i += 10) {
+        send_numbers(c, n1, i % 1000 == 0 ? 0 : i, 1, 100);
+        send_numbers(c, n1, i + 1, 9, 100);
+        advance(c, ms(100));
+    }
+    expect_silence_after(c, seconds(10));
+
+    for (unsigned i = 1; i < 5; i++) { /* plain gossip misses a member now and then */
+        expect(c, programs[i].heard[0] == 5 || programs[i].heard[0] == 6, "n%u hears the repeats, not %u", i + 1, programs[i].heard[0]);
+        programs[i].heard[0] = 1;
+    }
+    expect_each_once(c, MESSAGES);
+}
+
 static void with_short_queue(struct story *c, struct hearsay_options *o, unsigned number)
 {
     plain(c, o, number);

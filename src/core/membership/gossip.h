@@ -9,6 +9,8 @@
 #include "core/membership/claims.h"
 
 void gossip_on_tick(struct membership *b, struct turn *turn);
+/* One round outside the ticks, which leaves out suspects and the dead. */
+void gossip_to_living(struct membership *b, struct turn *turn);
 /* What is due at once leaves with the turn that brought it, and waits for no timer of the host. */
 void gossip_flush(struct membership *b, struct turn *turn);
 void gossip_on_eager(struct membership *b, struct turn *turn);
