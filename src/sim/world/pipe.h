@@ -21,6 +21,9 @@ struct pipe_end {
     struct parcel *unsent, **unsent_end; /* segments that wait for their turn on a capped link */
     uint64_t turn_at;               /* when the first of them gets it */
     uint32_t failures;              /* attempts in a row that found the way blocked */
+    uint64_t unsent_bytes, flying_bytes; /* in the lists `unsent` and `first` */
+    uint64_t backlog_bytes;         /* the newest of those bytes, for which the socket has had no room yet */
+    bool is_writable;               /* the backlog has shrunk, and the node has not heard of it */
 };
 
 struct pipe {
