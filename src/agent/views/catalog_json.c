@@ -19,7 +19,7 @@ void view_instance(const struct agent *agent, const struct hearsay_service *serv
                           field_str("node_status", hearsay_status_text(service->node_status)),
                           FIELD_IF(service->rtt >= 0, field_fixed("rtt_ms", service->rtt * 1000, 3))));
     struct hearsay_service_weights weights = hearsay_services_weights(agent->catalog, service);
-    json_add(out, FIELDS(field_bool("offered", hearsay_services_is_offered(agent->catalog, service)), field_bool("standby", weights.is_standby),
+    json_add(out, FIELDS(field_bool("offered", instances_is_offered(agent, service)), field_bool("standby", weights.is_standby),
                          field_uint("weight", weights_in_state(weights, service->state)),
                          field_map("weights", FIELDS(field_uint("passing", weights.passing), field_uint("warning", weights.warning)))));
     instances_put_labels(service, "tags", "meta", out);

@@ -120,12 +120,20 @@ def devices_use_every_feature(lab):
         machine.run("sim", "replay", *key(lab), f"{machine.data}.tape")
 
 
-def dns_gives_out_no_virtual_address(lab):
+def balancers_get_no_virtual_address(lab):
     hub = server(lab, "hub", 1).start(*key(lab), *HUB, "--store", "--dns-addr", "127.0.0.1:8600", "--consul-addr", "127.0.0.1:8500")
     device = home(lab, 1).start(*key(lab), *DEVICE, *JOIN, "--store")
 
     def dig(name, kind):
         return hub.shell(f"dig +short +time=30 -p 8600 @127.0.0.1 {name}.hearsay {kind}").split()
+
+    def offered():
+        rows = json.loads(hub.run("service", "list", "web", "--healthy", "--format", "json"))["services"]
+        return {row["node"]: row["offered"] for row in rows}
+
+    def consul(query):
+        rows = json.loads(hub.shell(f"curl -sf --noproxy '*' 'http://127.0.0.1:8500/v1/health/service/web{query}'"))
+        return {row["Node"]["Node"] for row in rows}
 
     expect_members(hub, device)
     hub.run("service", "register", "web", "--port", "81", "--standby")
@@ -136,9 +144,12 @@ def dns_gives_out_no_virtual_address(lab):
     assert dig("web.service", "AAAA") == dig("d1.node", "AAAA") == dig("d1.node", "ANY") == []
     assert dig("web.service", "SRV")[2:] == ["81", "hub.node.hearsay."]
     assert '"Standby":true' in hub.get("http://127.0.0.1:8500/v1/health/service/web?passing")[1]
+    assert offered() == {"hub": True, "d1": False}
+    assert consul("?passing") == {"hub"} and consul("") == {"hub", "d1"}
 
     device.run("service", "register", "web", "--port", "80", "--address", "10.8.0.101")
     within("a forwarded port replaces the standby", lambda: dig("web.service", "A") == ["10.8.0.101"])
+    assert offered() == {"d1": True} and consul("?passing") == {"d1"}
 
 
 def a_lost_hub_is_the_only_failure(lab):
@@ -315,5 +326,5 @@ if not (shutil.which("nft") and shutil.which("dig")):
 
 play([a_lost_hub_is_the_only_failure, devices_use_every_feature, wrong_settings_are_named, clients_reach_only_the_hub,
       a_device_keeps_its_address_wherever_it_starts, a_device_gets_a_new_card_and_crashes, a_device_with_a_taken_name_exits,
-      a_key_rotation_reaches_devices_over_ipv6, dns_gives_out_no_virtual_address, programs_share_a_set_and_messages,
+      a_key_rotation_reaches_devices_over_ipv6, balancers_get_no_virtual_address, programs_share_a_set_and_messages,
       hubs_that_miss_each_other_say_so, a_member_that_cannot_use_hubs_is_named])
