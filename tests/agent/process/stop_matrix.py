@@ -23,7 +23,8 @@ LAUNCHERS = {
     "init": shlex.join([*CONTAINER, "./tini", "-c", '"$@" & wait $!', "init"]),
     "systemd": "",
 }
-SAMPLE = ["signal-shell-long-memory", "leave-process1-failing-data", "handler-systemd-short-data", "kill-init-long-data"]
+SAMPLE = ["signal-shell-long-memory", "leave-process1-failing-data", "handler-systemd-short-data", "kill-init-long-data",
+          "kill-shell-long-data"]
 STOP_S = 10
 
 
@@ -50,11 +51,11 @@ class Combination:
 
 
 def script_of(c: Combination) -> str:
-    """The event `job` holds the lock `busy` for as long as any of its processes lives."""
+    """The event `job` holds the lock `busy` for as long as any of its processes lives. It prints more than a pipe holds."""
     ask = "until [ -e ask ]; do sleep .1; done; kill $PPID;" if c.who == "handler" else ""
-    return (f"exec 9>busy 2>/dev/null; flock -n 9 || echo overlap >>got; trap 'echo trap >>got; exit 1' TERM; "
+    return (f"exec 9>busy 2>/dev/null; flock -n 9 || echo overlap >>got; trap 'echo bye; echo trap >>got; exit 1' TERM; "
             f"echo $SERF_USER_EVENT >>got; [ $SERF_USER_EVENT = job ] || exit 0; "
-            f"{ask} {GATE} && echo end >>got; exit {255 if c.what == 'failing' else 0}")
+            f"{ask} {GATE} && seq 30000 && echo end >>got; exit {255 if c.what == 'failing' else 0}")
 
 
 def agent_id(a: Host, c: Combination) -> int:
