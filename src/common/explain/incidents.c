@@ -231,6 +231,7 @@ const struct incident_rule incident_rules[] = {
     {"handler-failing", .of_facts = find_reported, CAUSE_HANDLER_FAILING, FACTS(HANDLER)},
     {"failed-watch", .of_facts = find_notes, CAUSE_WATCH_FAILED, FACTS(WATCH_FAILED)},
     {"orphan", .of_facts = find_notes, CAUSE_ORPHAN, FACTS(ORPHAN)},
+    {"handler-timeout", .of_facts = find_notes, CAUSE_HANDLER_TIMEOUT, FACTS(HANDLER_TIMEOUT)},
 
     {"past", .of_member = rule_past},
     {"healed-cuts", .of_cluster = find_healed_cuts},

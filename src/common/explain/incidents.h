@@ -54,6 +54,7 @@ enum cause {
     CAUSE_HANDLER_FAILING,
     CAUSE_WATCH_FAILED,
     CAUSE_ORPHAN,
+    CAUSE_HANDLER_TIMEOUT,
     /* These are over. */
     CAUSE_MOVED,
     CAUSE_RESTARTED,
