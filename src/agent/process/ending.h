@@ -21,7 +21,6 @@ struct ending {
     uint64_t traps_until_ms; /* the same */
     bool can_outlive;        /* scripts survive the agent */
     bool is_leave_over;
-    bool has_late_answer;
 };
 
 uint64_t ending_leave_limit_ms(const struct hearsay_options *node);

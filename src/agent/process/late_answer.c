@@ -28,14 +28,14 @@ static const char waiter[] = "exec 6<&0; { n=0; "
 
 /* ---- in the agent ---- */
 
-bool late_answer_begin(const struct agent *agent, const struct handlers *handlers)
+void late_answer_begin(const struct agent *agent, const struct handlers *handlers)
 {
     char output[SCRIPT_OUTPUT_BYTES];
     struct return_path path;
     const struct handler *r = handler_of_session(handlers, agent->asking_session);
     if (r == NULL || !r->errand->is_query || script_read_output(r->running, output).size > 0 ||
         !views_return_path(agent->node, r->errand->query, &path) || address_is_virtual(&path.asker)) {
-        return false;
+        return;
     }
 
     const int files[2] = {open("/proc/self/exe", O_PATH | O_CLOEXEC), memfd_create("return-path", MFD_CLOEXEC)};
@@ -48,16 +48,6 @@ bool late_answer_begin(const struct agent *agent, const struct handlers *handler
         if (files[i] >= 0) {
             close(files[i]);
         }
-    }
-    return is_ready;
-}
-
-/* A unit of systemd or a container's entrypoint may end with this process, even if HEARSAY_KILL_MODE does not say so. The process then
- * stays for a moment, but as a shell, which frees the program. */
-void late_answer_linger(void)
-{
-    if (getppid() == 1 && (getenv("INVOCATION_ID") != NULL || getsid(0) == getsid(1))) {
-        execl("/bin/sh", "sh", "-c", "trap '' TERM INT; sleep .5; exit 0", (char *)NULL);
     }
 }
 

@@ -13,9 +13,7 @@
 #define LATE_ANSWER_FLAG "--late-answer"
 
 /* Before the agent stops: starts that shell if the script that has asked for the leave handles a query and has printed nothing. */
-bool late_answer_begin(const struct agent *agent, const struct handlers *handlers);
-/* After such a stop, as the last step of the process. It may not return. */
-void late_answer_linger(void);
+void late_answer_begin(const struct agent *agent, const struct handlers *handlers);
 /* What the shell runs. Returns the exit code. */
 int late_answer_main(void);
 

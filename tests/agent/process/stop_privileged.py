@@ -70,6 +70,17 @@ def scripts_outlive_an_agent_that_is_not_the_main_process(stage):
 
 
 @test
+def nothing_lingers_under_the_id_of_an_agent_that_has_left(stage):
+    """Process 1 is a shell that reaps it. An init script would take any program with that id for the agent."""
+    watch = "while read -r name </proc/$PPID/comm; do echo $name >>names; sleep .02; done"
+    a = Host(stage, f'query=cat /proc/$PPID/comm >names; "$HEARSAY" leave >/dev/null; {watch}; echo gone >>got')
+    write_program("container", f"""exec {shlex.join(CONTAINER)} sh -c '"$@"; sleep 999' init "$HEARSAY" "$@" """)
+    a.start("./container").call("query", "--timeout", "1s", "upgrade")
+    expect("gone")
+    assert len(set(words("names"))) == 1, words("names")
+
+
+@test
 def a_container_with_the_same_data_path_holds_no_handler_up(stage):
     a = Host(stage, f"user={SAY}")
     os.mkdir("data", 0o700)
