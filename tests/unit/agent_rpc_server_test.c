@@ -217,6 +217,27 @@ static void a_thousand_idle_clients_do_not_keep_the_operator_out(void **state)
     UNTIL(PATIENCE_MS, server.count == 0);
 }
 
+static void new_clients_replace_leaked_connections_and_not_each_other(void **state)
+{
+    enum { OLD = SERVER_CONNECTIONS, NEW = SERVER_NEWCOMERS, ALL = OLD + 3 * NEW };
+    int fds[ALL];
+    (void)state;
+    for (size_t i = 0; i < OLD + NEW; i++) {
+        fds[i] = i < OLD ? call_and_shake_hands() : call();
+    }
+    UNTIL(PATIENCE_MS, count_over(fds, OLD + NEW) == NEW);
+    assert_int_equal(count_over(fds + OLD, NEW), 0);
+
+    for (size_t i = OLD + NEW; i < ALL; i++) { /* a crowd displaces no further client */
+        fds[i] = call();
+    }
+    UNTIL(PATIENCE_MS, count_over(fds, ALL) >= ALL - OLD);
+    assert_int_equal(count_over(fds, OLD), NEW);
+    for (size_t i = 0; i < ALL; i++) {
+        close(fds[i]);
+    }
+}
+
 /* Streams here; watches of the store and of services count alike. */
 static void more_than_a_thousand_may_follow_and_the_next_learn_why_not(void **state)
 {
@@ -457,6 +478,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         WITH_SERVER(a_thousand_who_say_nothing_are_few_and_soon_gone),
+        WITH_SERVER(new_clients_replace_leaked_connections_and_not_each_other),
         WITH_SERVER(a_thousand_idle_clients_do_not_keep_the_operator_out),
         WITH_SERVER(more_than_a_thousand_may_follow_and_the_next_learn_why_not),
         WITH_SERVER(who_finds_no_place_is_told_so),

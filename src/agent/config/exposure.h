@@ -9,8 +9,8 @@
 
 /* Looks on the disk. Logs the readable secrets that lie in a private folder, and removes them from the list. */
 void exposure_sift(struct config *config);
-/* After exposure_sift. */
-void exposure_report(const struct config *config);
+/* After exposure_sift. rpc is the address at which RPC listens. */
+void exposure_report(const struct config *config, const struct hearsay_address *rpc);
 /* After a reload: the readable secrets of fresh replace those of config. */
 void exposure_update(struct config *config, struct config *fresh);
 
