@@ -56,6 +56,18 @@ static void print_incident(struct census *c, const json_t *incident, enum severi
     findings_free(&paragraph);
 }
 
+/* A seed may be another address of a member. Its report tells which; without reports, only a surplus of views shows it. */
+static uint32_t count_second_views(const struct census *c, uint32_t members)
+{
+    uint32_t named = 0, seen = census_views(c), surplus = members > 0 && seen > members ? seen - members : 0;
+    for (uint32_t i = 0; i < c->look_count; i++) {
+        const struct observation *o = &c->observations[i];
+        uint32_t first = o->reporter == CENSUS_NONE ? CENSUS_NONE : c->subjects[o->reporter].look;
+        named += o->is_seen && first != CENSUS_NONE && first != i && c->observations[first].is_seen;
+    }
+    return named > surplus ? named : surplus;
+}
+
 static void print_text(struct census *c, const struct findings *f, const json_t *incidents)
 {
     uint32_t seen = census_views(c), members = 0, places = 0;
@@ -65,6 +77,9 @@ static void print_text(struct census *c, const struct findings *f, const json_t 
     for (uint32_t i = 0; i < c->look_count; i++) {
         places += !c->observations[i].is_advertised && !census_is_former_place(c, i);
     }
+    uint32_t twice = count_second_views(c, members);
+    seen -= twice;
+    places -= twice < places ? twice : places;
     printf("%u of %u members reported their view%s in %.2f s: ", seen, members > places ? members : places,
            c->look_count > c->view_count ? ", the others were pinged," : "", (double)c->took_us / 1e6);
     size_t serious = 0;
