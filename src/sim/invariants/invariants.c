@@ -4,6 +4,7 @@
  */
 #include "sim/invariants/invariants.h"
 
+#include "core/hubs/circuit_state.h"
 #include "core/node/node.h"
 #include "core/streams/conversations.h"
 
@@ -144,6 +145,74 @@ static const char *check_eager_writes(const struct eager_writes *e)
     return NULL;
 }
 
+/* Adds the offers in the source's queues to *queued. */
+static const char *check_want_queues(const struct wants *wants, const struct want_source *source, uint32_t *queued)
+{
+    uint32_t count = 0, awaited_bytes = 0;
+    for (enum want_queue queue = 0; queue < WANT_QUEUES; queue++) {
+        const struct want_offer *end = &source->queues[queue];
+        for (const struct want_offer *offer = end->next; offer != end; offer = offer->next) {
+            MUST(offer->next != NULL && offer->next->previous == offer && offer->previous->next == offer, "a queue of offers is a ring");
+            MUST(offer->source == source && ++count <= source->offers, "a source queues only its own offers");
+            MUST(wants_find(wants, offer->want->what.id) == offer->want, "each queued offer belongs to a known want");
+            MUST((queue == WANTS_ASKED) == (offer->want->asked == offer), "exactly the open questions are in the queue of asked offers");
+            awaited_bytes += queue == WANTS_ASKED ? offer->want->asked_bytes : 0;
+        }
+    }
+    MUST(awaited_bytes == source->awaited_bytes, "a source awaits the bytes of its open questions");
+
+    *queued += count;
+    return NULL;
+}
+
+static const char *check_wants(const struct wants *wants)
+{
+    uint32_t offers = 0, queued = 0;
+    for (const struct want_source *source = wants->sources; source != NULL; source = source->next) {
+        const char *broken = check_want_queues(wants, source, &queued);
+        MUST(broken == NULL, broken);
+        MUST(wants_find_source(wants, source->slot) == source, "a member is at most one source");
+        offers += source->offers;
+    }
+
+    for (uint32_t i = 0; i < wants->by_id.capacity; i++) {
+        const struct want *want = wants->by_id.cells[i].object;
+        uint32_t queued_before = queued;
+        for (unsigned k = 0; want != NULL && k < WANT_OFFERS; k++) {
+            const struct want_offer *offer = &want->offers[k];
+            bool must_be_queued = offer->source != NULL && (want->asked == NULL || want->asked == offer);
+            MUST((offer->next != NULL) == must_be_queued, "an offer is queued unless another source is being asked");
+            offers -= offer->source != NULL;
+            queued -= must_be_queued;
+        }
+        MUST(want == NULL || queued != queued_before, "each want waits in some queue");
+    }
+    MUST(offers == 0 && queued == 0 && wants->by_id.count <= WANTS_MAX, "the counts of wants and offers are right");
+    return NULL;
+}
+
+static const char *check_circuits(const struct hubs *h)
+{
+    uint64_t unconfirmed = 0;
+    uint32_t count = 0, open = 0;
+    for (const struct circuit *c = h->circuits; c != NULL; c = c->next) {
+        uint64_t end = c->base + c->out.size;
+        MUST(c->base <= c->confirmed, "a circuit keeps its bytes until they are confirmed");
+        MUST(c->confirmed <= c->sent && c->sent <= end, "a circuit sends from within its unconfirmed bytes");
+        MUST(c->timed == 0 || (c->confirmed < c->timed && c->timed <= c->sent), "a circuit times only bytes that are under way");
+        MUST(!c->is_opening || (c->sent == 0 && c->taken == 0), "a circuit carries nothing before it is open");
+        MUST(c->stream != 0 || c->confirmed < end, "a closed circuit stays only for its unconfirmed bytes");
+        MUST(id_map_find(&h->by_token, c->token) == c, "each circuit is found by its token");
+
+        unconfirmed += end - c->confirmed;
+        open += c->stream != 0;
+        count++;
+    }
+    MUST(unconfirmed == h->unconfirmed, "the sum of unconfirmed bytes is right");
+    MUST(count == h->by_token.count && open == h->by_stream.count, "the counts of circuits are right");
+    return NULL;
+}
+
 const char *invariants_broken(const struct hearsay_node *node)
 {
     const struct membership *b = &node->membership;
@@ -155,6 +224,8 @@ const char *invariants_broken(const struct hearsay_node *node)
         check_rings(&b->rings, &b->members),
         check_rumors(&node->rumors),
         check_streams(&node->streams),
+        check_wants(&node->replication.fetch.wants),
+        check_circuits(&node->hubs),
         replica == NULL ? NULL : check_store(&replica->store),
         replica == NULL ? NULL : check_batches(&replica->batches),
         replica == NULL ? NULL : check_eager_writes(&node->replication.store->eager),

@@ -10,7 +10,7 @@
 
 struct hearsay_node;
 
-/* Returns an invariant that the node breaks, or NULL. Its cost grows with the members, timers and streams, but not with the store. */
+/* Returns an invariant that the node breaks, or NULL. Its cost grows with the members, timers, streams and wanted values. */
 const char *invariants_broken(const struct hearsay_node *node);
 /* The bytes of streams through hubs that the other ends have not confirmed. */
 size_t invariants_circuit_bytes(const struct hearsay_node *node);
