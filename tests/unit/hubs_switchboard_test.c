@@ -5,6 +5,7 @@
 #include "../lib/hub_lines.h"
 
 #include "core/base/virtual_address.h"
+#include "core/turn/hub_view.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -141,6 +142,29 @@ static void lines_of_unknown_members_are_bounded_and_expire(void **state)
     assert_int_not_equal(third->stream, 0);
 }
 
+static void attachments_are_listed_in_order_and_members_count_once(void **state)
+{
+    (void)state;
+    const struct hearsay_node *node = hub.world.node;
+    struct hearsay_address router = neighbour_address(200);
+    hub_lines_dial(&hub, third, device(4));
+    assert_int_equal(views_last_attachment(node), 2);
+
+    attach(third, one->address);
+    assert_int_equal(views_attached_members(node), 2);
+    for (uint64_t number = 1; number <= 3; number++) {
+        struct hub_attachment next = views_next_attachment(node, number - 1);
+        assert_int_equal(next.number, number);
+        assert_true(address_same_place(&next.address, &router));
+    }
+
+    hearsay_stream_closed(hub.world.node, hub.world.now, two->stream, HEARSAY_CLOSE_RESET);
+    neighbours_take(&hub.world);
+    assert_int_equal(views_attached_members(node), 1);
+    assert_int_equal(views_next_attachment(node, 1).number, 3);
+    assert_int_equal(views_next_attachment(node, 3).number, 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, tear_down)
@@ -151,6 +175,7 @@ int main(void)
         TEST(a_hub_needs_its_tag_and_enforced_encryption),
         TEST(the_queue_for_a_member_that_does_not_read_is_bounded),
         TEST(lines_of_unknown_members_are_bounded_and_expire),
+        TEST(attachments_are_listed_in_order_and_members_count_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

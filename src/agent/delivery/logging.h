@@ -14,6 +14,7 @@ struct logging {
     struct eventlog events;
     struct metrics metrics;
     uint64_t lines_reported; /* dropped lines of the event log that the log has mentioned */
+    uint64_t attachment;     /* the last one that the log has covered; see core/turn/hub_view.h */
 };
 
 bool logging_open(struct logging *logging, struct agent *agent, char *error, size_t size);

@@ -5,6 +5,7 @@
 #include "core/diagnosis/diagnosis.h"
 
 #include "core/base/print.h"
+#include "core/turn/hub_view.h"
 
 struct metrics_page {
     struct printer printer;
@@ -102,6 +103,7 @@ size_t metrics_print(const struct hearsay_node *node, const struct hearsay_probl
                 (uint64_t[]){s.alive, s.suspect, s.failed, s.left});
     put_metric(p, "health_score", "Lifeguard's score of this node itself; 0 is healthy", s.health_score);
     put_metric(p, "streams", "streams open now", s.streams);
+    put_metric(p, "hub_attached_members", "members that are attached to this hub, without other hubs", views_attached_members(node));
     put_metric(p, "encrypted", "1 when packets are encrypted", s.is_encrypted);
     put_metric(p, "key_messages", "estimate of the messages that the cluster has encrypted with the current key",
                s.sealed * (s.alive + s.suspect));

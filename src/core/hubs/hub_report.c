@@ -4,6 +4,8 @@
  */
 #include "core/hubs/hub_report.h"
 
+#include "core/streams/conversations.h"
+
 struct hub_view hub_report_view(const struct hubs *h, const struct turn *turn)
 {
     const struct uplink *line = uplinks_attached(h);
@@ -23,4 +25,42 @@ bool hub_report_reaches(const struct hubs *h, const struct turn *turn, const str
         }
     }
     return directory_find(&h->routes, &member->address) != NULL;
+}
+
+static void keep_earlier_attachment(const struct hubs *h, struct hub_attachment *next, struct hub_attachment other, uint32_t stream)
+{
+    const struct conversation *c = next->number == 0 || other.number < next->number ? conversation_find(h->streams, stream) : NULL;
+    if (c != NULL) {
+        *next = other;
+        next->address = address_normal(&c->address);
+    }
+}
+
+struct hub_attachment hub_report_next_attachment(const struct hubs *h, uint64_t after)
+{
+    struct hub_attachment next = {0};
+    for (const struct uplink *u = h->uplinks; u < h->uplinks + HUBS_MAX; u++) {
+        if (u->stream != 0 && u->attachment > after) {
+            keep_earlier_attachment(h, &next, (struct hub_attachment){u->attachment, u->hub->name, .is_uplink = true}, u->stream);
+        }
+    }
+
+    for (uint32_t i = 0; i < h->lines.capacity; i++) {
+        const struct line *line = h->lines.cells[i].object;
+        if (line != NULL && line->attachment > after) {
+            keep_earlier_attachment(h, &next, (struct hub_attachment){line->attachment, .name = line->caller.name}, h->lines.cells[i].id);
+        }
+    }
+    return next;
+}
+
+/* It counts routes, because a member that has dialled again may leave a dead line behind. */
+uint32_t hub_report_attached_members(const struct hubs *h)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < h->routes.count; i++) {
+        const struct line *line = id_map_find(&h->lines, h->routes.at[i].stream);
+        count += line != NULL && !line->is_from_hub;
+    }
+    return count;
 }

@@ -10,5 +10,7 @@
 
 struct hub_view hub_report_view(const struct hubs *h, const struct turn *turn);
 bool hub_report_reaches(const struct hubs *h, const struct turn *turn, const struct hearsay_member *member);
+struct hub_attachment hub_report_next_attachment(const struct hubs *h, uint64_t after);
+uint32_t hub_report_attached_members(const struct hubs *h);
 
 #endif

@@ -31,10 +31,24 @@ struct hub_view {
     bool has_line; /* a connection to some hub works */
 };
 
+/* An open line. A node numbers its attachments from 1, whichever side has dialled. */
+struct hub_attachment {
+    uint64_t number;                /* 0 = there is none */
+    const char *name;               /* of the other side; valid until the node's next input */
+    struct hearsay_address address; /* of the other side, as the connection shows it */
+    bool is_uplink;                 /* this node has dialled */
+};
+
 struct hub_view views_hubs(const struct hearsay_node *node);
 /* Does the node reach this address only through hubs? */
 bool views_is_behind_hubs(const struct hearsay_node *node, const struct hearsay_address *address);
 /* For a hub: does its line to that hub work, or does it have a route to that other member? */
 bool views_hub_reaches(const struct hearsay_node *node, const struct hearsay_member *member);
+/* The number of the latest attachment, whose line may be closed by now. */
+uint64_t views_last_attachment(const struct hearsay_node *node);
+/* The open line with the lowest number above `after`. */
+struct hub_attachment views_next_attachment(const struct hearsay_node *node, uint64_t after);
+/* Counts the members that use this hub, without other hubs. */
+uint32_t views_attached_members(const struct hearsay_node *node);
 
 #endif

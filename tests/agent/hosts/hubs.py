@@ -152,6 +152,25 @@ def balancers_get_no_virtual_address(lab):
     assert offered() == {"d1": True} and consul("?passing") == {"d1"}
 
 
+def attachments_are_logged_and_counted(lab):
+    """More devices attach at once than one check of the hub logs."""
+    hub = server(lab, "hub", 1).start(*key(lab), *HUB, "--http-addr", "127.0.0.1:7380")
+    shop = home(lab, 1)
+
+    def expect_gauge(count):
+        within(f"the hub counts {count}", lambda: f"hearsay_hub_attached_members {count}\n" in hub.get("http://127.0.0.1:7380/metrics")[1])
+
+    for n in range(22):
+        shop.launch(*key(lab), *DEVICE, *JOIN, "--bind", f"0.0.0.0:{8000 + n}", "--rpc-addr", f"127.0.0.1:{9000 + n}", node=f"till{n}")
+    for n in range(22):
+        expect_log(hub, f"till{n} attached to this hub from 10.8.0.101:")
+    expect_log(shop, "attached to hub hub at 10.8.0.1:7946")
+    expect_gauge(22)
+
+    shop.stop(signal.SIGKILL)
+    expect_gauge(21)
+
+
 def a_lost_hub_is_the_only_failure(lab):
     """The devices attach to the first hub, because the others come later."""
     flags = (*key(lab), *JOIN, "--store")
@@ -327,4 +346,4 @@ if not (shutil.which("nft") and shutil.which("dig")):
 play([a_lost_hub_is_the_only_failure, devices_use_every_feature, wrong_settings_are_named, clients_reach_only_the_hub,
       a_device_keeps_its_address_wherever_it_starts, a_device_gets_a_new_card_and_crashes, a_device_with_a_taken_name_exits,
       a_key_rotation_reaches_devices_over_ipv6, balancers_get_no_virtual_address, programs_share_a_set_and_messages,
-      hubs_that_miss_each_other_say_so, a_member_that_cannot_use_hubs_is_named])
+      hubs_that_miss_each_other_say_so, a_member_that_cannot_use_hubs_is_named, attachments_are_logged_and_counted])
