@@ -124,7 +124,7 @@ class Cluster(unittest.TestCase):
         message = dataclasses.replace(join, type=EventType.DIRECT_MESSAGE, is_ok=True)
         other = dataclasses.replace(message, is_ok=False)
         kept = [join] + [message] * 70000 + [join] + [other] * 65536
-        self.assertEqual([inbox.put(event) for event in [other, *kept]].count(False), 1)
+        self.assertEqual(sum(inbox.put(event) for event in [other, *kept]), 1)
         inbox.end()
 
         async def take_one() -> None:
