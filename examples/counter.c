@@ -65,6 +65,9 @@ static void on_event(struct hearsay_uv *uv, const struct hearsay_event *event, v
     (void)user;
     if ((event->type == HEARSAY_MESSAGE || event->type == HEARSAY_REMOTE_STATE) && merge(event->payload)) {
         publish(uv);
+        if (event->type == HEARSAY_MESSAGE) { /* a member written in Go relies on us to pass it on */
+            check(uv, hearsay_uv_broadcast(uv, event->payload.data, event->payload.size));
+        }
     } else if (event->type == HEARSAY_LEAVE_DONE) {
         uv_poll_stop(&input);
         hearsay_uv_stop(uv, NULL, NULL);
@@ -99,8 +102,7 @@ int main(int argc, char **argv)
     setvbuf(stdout, NULL, _IOLBF, 0);
 
     hearsay_uv_options(&options);
-    hearsay_options_memberlist(&options.node);
-    options.node.healing = 1; /* memberlist itself does not reconnect after a long partition */
+    hearsay_options_protocol(&options.node, HEARSAY_MEMBERLIST);
     options.node.push_pull_interval_ms = 5000;
     options.node.name = argv[1];
     options.bind = argv[2];

@@ -71,6 +71,7 @@ def carry_silence(node):
         while (event := node.wait(PATIENCE_S, strict=True)).type != hearsay.EventType.REMOTE_STATE:
             pass
         assert silence_id.encode() in event.payload and COMMENT.encode() in event.payload, event
+        node.wait_ready(PATIENCE_S)  # its store does not wait for a member that has none
     node.set_local_state(event.payload)
 
     with alertmanager(2, f"--cluster.peer={node.address}") as host:  # the state is in our answer
@@ -86,5 +87,6 @@ if shutil.which("prometheus-alertmanager") is None:
     print("skipped: Debian's prometheus-alertmanager is not installed")
     sys.exit(77)
 signal.signal(signal.SIGTERM, signal.default_int_handler)
-with hearsay.Node("carrier", bind=f"{NET}.9", personality="memberlist") as carrier:
-    carry_silence(carrier)
+for choice in "protocol", "personality":
+    with hearsay.Node("carrier", bind=f"{NET}.9", store=True, **{choice: "memberlist"}) as carrier:
+        carry_silence(carrier)

@@ -180,7 +180,7 @@ void broadcast_run(const struct search_draft *draft, size_t fault_count, struct 
     struct cluster_options options = {.world = draft->cluster.world, .node = draft->cluster.node, .on_event = on_event, .context = &run};
     options.allocation_failures = draft->cluster.allocation_failures;
     options.world.sites = NULL; /* sites need tags */
-    options.node.personality = HEARSAY_MEMBERLIST;
+    hearsay_options_protocol(&options.node, HEARSAY_MEMBERLIST);
     if (rng_below(&run.rng, 2) == 0) {
         hearsay_options_memberlist(&options.node);
     }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * A member on our library, with the memberlist personality: member NAME ADDRESS KEY [PEER…], where an empty KEY means no encryption.
+ * A member on our library, with memberlist's protocol: member NAME ADDRESS KEY [PEER…], where an empty KEY means no encryption.
  * The line `best-effort MEMBER FILE` or `reliable MEMBER FILE` on standard input sends that file. The Nth message that arrives goes into
  * the file NAME.N. It prints `listening`, `joined MEMBER` and `received N`, as member.go does, and how each reliable message ended.
+ * `broadcast all FILE` gossips the file. A member with "imitation" in its name switches hearsay's extensions off.
  */
 #include <hearsay/hearsay_uv.h>
 #include <stdio.h>
@@ -52,8 +53,9 @@ static void on_command(uv_poll_t *input, int status, int events)
     require(file != NULL, "cannot read a message");
     size_t size = fread(message, 1, sizeof message, file);
     fclose(file);
-    hearsay_err err = strcmp(kind, "reliable") == 0 ? hearsay_uv_send_reliable(uv, member, message, size, NULL)
-                                                    : hearsay_uv_send_best_effort(uv, member, message, size);
+    hearsay_err err = strcmp(kind, "reliable") == 0    ? hearsay_uv_send_reliable(uv, member, message, size, NULL)
+                      : strcmp(kind, "broadcast") == 0 ? hearsay_uv_broadcast(uv, message, size)
+                                                       : hearsay_uv_send_best_effort(uv, member, message, size);
     require(err == HEARSAY_OK, hearsay_last_error(hearsay_uv_node(uv), err));
 }
 
@@ -66,7 +68,10 @@ int main(int argc, char **argv)
     setvbuf(stdout, NULL, _IOLBF, 0);
     require(argc >= 4 && strlen(argv[3]) <= sizeof options.node.keys[0].bytes, "usage: member NAME ADDRESS KEY [PEER...]");
     hearsay_uv_options(&options);
-    hearsay_options_memberlist(&options.node);
+    hearsay_options_protocol(&options.node, HEARSAY_MEMBERLIST);
+    if (strstr(argv[1], "imitation") != NULL) {
+        hearsay_options_memberlist(&options.node);
+    }
     options.node.name = own_name = argv[1];
     options.bind = argv[2];
     options.node.keys[0].size = (uint8_t)strlen(argv[3]);

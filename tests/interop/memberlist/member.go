@@ -18,6 +18,17 @@ type member struct {
 	sync.Mutex // each connection has a goroutine
 	name       string
 	received   int
+	queue      memberlist.TransmitLimitedQueue
+}
+
+type broadcast []byte
+
+func (broadcast) Invalidates(memberlist.Broadcast) bool { return false }
+func (b broadcast) Message() []byte                     { return b }
+func (broadcast) Finished()                             {}
+
+func (m *member) GetBroadcasts(overhead, limit int) [][]byte {
+	return m.queue.GetBroadcasts(overhead, limit)
 }
 
 func check(err error) {
@@ -38,7 +49,6 @@ func (*member) NotifyJoin(node *memberlist.Node) { fmt.Println("joined", node.Na
 func (*member) NotifyLeave(*memberlist.Node)     {}
 func (*member) NotifyUpdate(*memberlist.Node)    {}
 func (*member) NodeMeta(int) []byte              { return nil }
-func (*member) GetBroadcasts(int, int) [][]byte  { return nil }
 func (*member) LocalState(bool) []byte           { return nil }
 func (*member) MergeRemoteState([]byte, bool)    {}
 
@@ -59,6 +69,7 @@ func main() {
 	config.Delegate, config.Events = m, m
 	list, err := memberlist.Create(config)
 	check(err)
+	m.queue.NumNodes, m.queue.RetransmitMult = list.NumMembers, 20 // nobody passes its broadcasts on
 	fmt.Println("listening")
 	_, err = list.Join(os.Args[4:])
 	check(err)
@@ -67,6 +78,10 @@ func main() {
 		words := strings.Fields(input.Text())
 		message, err := os.ReadFile(words[2])
 		check(err)
-		check(send[words[0]](find(list, words[1]), message))
+		if words[0] == "broadcast" {
+			m.queue.QueueBroadcast(broadcast(message))
+		} else {
+			check(send[words[0]](find(list, words[1]), message))
+		}
 	}
 }

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 #
 # Our library and HashiCorp's memberlist exchange messages, with and without a key: messages.sh MEMBER, where MEMBER is member.c as built.
-# Both kinds of message arrive unchanged in both directions. A bystander on each library gets none of them.
+# Both kinds of message arrive unchanged in both directions. A bystander on each library gets none of them. Broadcasts reach
+# everybody. All this holds with hearsay's extensions, and when the library imitates memberlist.
 # shellcheck source=tests/agent/lib.sh
 . "$(dirname "$0")/../../agent/lib.sh"
 ours=$(realpath "$1") theirs=$work/member
@@ -38,6 +39,13 @@ has_lines() { # MEMBER PATTERN COUNT
     [ "$(grep -c "$2" "$1.log")" -eq "$3" ]
 }
 
+has_news() { # MEMBER
+    for message in "$1".[0-9]*; do
+        ! cmp -s news "$message" || return 0
+    done
+    return 1
+}
+
 # send FROM TO KIND FILE
 send() {
     next=$(($(grep -c '^received' "$2.log") + 1))
@@ -47,8 +55,9 @@ send() {
 }
 
 number=0
-for key in '' 0123456789abcdef0123456789abcdef; do
-    c=c${key:+-keyed} go=go${key:+-keyed} members='' peers=''
+for variant in protocol protocol-keyed imitation imitation-keyed; do
+    c=c-$variant go=go-$variant key='' members='' peers=''
+    case $variant in *-keyed) key=0123456789abcdef0123456789abcdef ;; esac
     start_member "$ours" "$c"
     start_member "$theirs" "$go"
     start_member "$ours" "$c-bystander"
@@ -72,5 +81,13 @@ for key in '' 0123456789abcdef0123456789abcdef; do
     for member in "$c" "$go"; do
         has_lines "$member" '^received' 7 || fail "$member has got a message twice, or one for another member"
         has_lines "$member-bystander" '^received' 1 || fail "$member-bystander has got a message for another member"
+    done
+
+    for sender in "$c" "$go"; do
+        echo "news of $sender" >news
+        echo 'broadcast all news' 1<>"$sender.in"
+        for member in $members; do
+            [ "$member" = "$sender" ] || within "$member gets the broadcast of $sender" has_news "$member"
+        done
     done
 done
