@@ -71,3 +71,18 @@ for page in operations cluster serf events store services items hubs configurati
     agents=''
     follow $page
 done
+
+# Some guides start a fourth agent in another terminal.
+for page in events store services diagnosis consul; do
+    command=$(sed -n '/^hearsay agent /,/^```$/p' "$root/doc/$page.md" | sed "/^\`\`\`/,\$d; s/127\.0\.0\./$net./g")
+    sh -c "exec $command" >n4.log 2>&1 &
+    agents=$net.4
+    within "$page.md: its agent is ready" have_met
+    case $page in
+    store) within 'store.md: the handler writes its file' test -s entries.json ;;
+    services) within 'services.md: the handler writes its file' test -s instances.json ;;
+    esac
+
+    act "$page.md: its agent leaves" hearsay leave --rpc-addr "$net.4"
+    wait $! || fail "$page.md: its agent has failed"
+done
