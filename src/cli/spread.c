@@ -159,11 +159,9 @@ static void print_text(struct spread *s)
         printf(", over at most %llu hop%s%s", (unsigned long long)s->hops, s->hops == 1 ? "" : "s",
                are_hops_known ? "" : " where the route is known");
     }
-    printf(".\nEach node reported how long ago it received the event; ");
-    if (s->moved_us == 0) {
-        printf("all times fit the order.\n");
-    } else {
-        printf("some times were adjusted by up to %.1f ms to fit the order.\n", ms(s->moved_us));
+    printf(".\nEach node reported how long ago it received the event.\n");
+    if (s->moved_us != 0) {
+        printf("Some times were adjusted by up to %.1f ms, so that no node comes before its sender.\n", ms(s->moved_us));
     }
 }
 

@@ -37,13 +37,23 @@ static double crossing_mean(const struct cluster_report *report)
     return (double)last_sample(report)->crossing_bytes / report->seconds;
 }
 
+static void text_share(uint32_t count, uint32_t all, FILE *out)
+{
+    if (count == all) {
+        fprintf(out, "all %u", all);
+    } else {
+        fprintf(out, "%u of %u", count, all);
+    }
+}
+
 static void text_deaths(const struct cluster_report *report, FILE *out)
 {
     for (size_t i = 0; i < report->death_count && report->death_count <= DEATHS_TOLD_MAX; i++) {
         const struct report_death *death = &report->deaths[i];
-        fprintf(out, "death of n%-6u at %7.2f s   first detected after %6.2f s, by the last of %u of %u after %6.2f s\n", death->number + 1,
-                (double)(death->at - report->began_at) / 1e6, (double)(death->first_at - death->at) / 1e6, death->seen, death->observers,
-                (double)(death->last_at - death->at) / 1e6);
+        fprintf(out, "death of n%-6u at %7.2f s   first detected after %6.2f s, by ", death->number + 1,
+                (double)(death->at - report->began_at) / 1e6, (double)(death->first_at - death->at) / 1e6);
+        text_share(death->seen, death->observers, out);
+        fprintf(out, " after %6.2f s\n", (double)(death->last_at - death->at) / 1e6);
     }
 }
 
@@ -79,9 +89,10 @@ static void text_events(const struct cluster_report *report, FILE *out)
 {
     for (size_t i = 0; i < report->events.count && report->events.count <= NEWS_TOLD_MAX; i++) {
         const struct report_news *news = &report->events.at[i];
-        fprintf(out, "event of n%-6u at %7.2f s   heard by half after %8.3f s, by the last of %u of %u after %.3f s\n", news->number + 1,
-                (double)(news->at - report->began_at) / 1e6, news->reach_s[0], news->seen, news->hearers,
-                (double)(news->last_at - news->at) / 1e6);
+        fprintf(out, "event of n%-6u at %7.2f s   heard by half after %8.3f s, by ", news->number + 1,
+                (double)(news->at - report->began_at) / 1e6, news->reach_s[0]);
+        text_share(news->seen, news->hearers, out);
+        fprintf(out, " after %.3f s\n", (double)(news->last_at - news->at) / 1e6);
     }
 }
 
@@ -119,7 +130,7 @@ static void text_cost(const struct cluster_report *report, FILE *out)
 {
     const struct report_cost *cost = &report->cost;
     if (cost->watching_s > 0) {
-        fprintf(out, "this computer    %.1f s of one core to meet, %.1f s since: %.1f times faster than real time, %.0f inputs a second\n",
+        fprintf(out, "CPU time         %.1f s joining, %.1f s running: %.1f times faster than real time, %.0f inputs a second\n",
                 cost->meeting_s, cost->watching_s, times_real_time(report), inputs_per_second(report));
         fprintf(out, "memory           %.2f GiB at most, %.1f KiB for each node\n", (double)cost->peak_bytes / (1 << 30),
                 (double)report->node_bytes / 1024);
@@ -160,7 +171,7 @@ void report_details(const struct cluster_report *report, FILE *out)
                 report->repairs.count, report->repairs.depth_max, report->repairs.found, report->repairs.bytes);
     }
     fprintf(out, "longest queue    %u rumours\n", report->queue_max);
-    fprintf(out, "per node second  %.2f packets, %.0f bytes in packets, %.0f over TCP, %.0f in all with headers\n",
+    fprintf(out, "traffic          per node and second: %.2f packets, %.0f bytes in packets, %.0f over TCP, %.0f in all with headers\n",
             per_node_second(report, last->packets), per_node_second(report, last->bytes), per_node_second(report, last->stream_bytes),
             per_node_second(report, last->wire_bytes));
     for (unsigned type = 0; type < REPORT_TYPES; type++) {

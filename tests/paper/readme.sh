@@ -33,7 +33,7 @@ means 1000 1 "$work/sizes" | { read -r push pull both && claims "needs $both rou
 "$program" sim paper --only swim | awk '/^  first detection/ { printf "%.1f ", $(NF - 2) } END { print "" }' |
     { read -r few _ many && claims "$few periods among 10 nodes, and $many among 128"; }
 for nodes in 100 ${HEARSAY_LONG:+1000}; do
-    claims "$("$program" sim cluster --nodes "$nodes" --warm --duration 10 | awk '/^per node second/ { printf "sends %.1f packets", $4 }' | grep . || echo none)"
+    claims "$("$program" sim cluster --nodes "$nodes" --warm --duration 10 | awk '/^traffic +per node/ { printf "sends %.1f packets", $6 }' | grep . || echo none)"
 done
 "$program" sim cluster --nodes 20 --scenario partition-repair | grep '^Merkle repairs' | tr -d , >"$work/repairs"
 awk '{ is_true = $8 > 0 && $8 <= 3 * $3 && $11 < 1000 * $3 } END { exit !is_true }' "$work/repairs" ||

@@ -35,7 +35,7 @@ writes='"faults": [{"fault": "write", "nodes": "a", "at": 1, "for": 5, "rate": 2
 
     # With random partners 1 - (15 * 14 + 5 * 4 + 10 * 9) / (30 * 29) = 63 % of the bytes would cross. Nodes prefer their own site.
     run "{$sites, $writes}"
-    all=$(awk '/^per node second/ { print $13 * 30 }' "$work/out")
+    all=$(awk '/^traffic +per node/ { print $15 * 30 }' "$work/out")
     holds '^between sites' "\$3 > 0.1 * $all && \$3 < 0.45 * $all"
 
     # Loss hits only its route, and connections too: b hears nothing of a write, a and c do.

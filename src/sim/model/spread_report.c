@@ -60,7 +60,7 @@ static void print_cell(FILE *out, int width, int decimals, bool is_known, double
 
 static void print_times(FILE *out, const struct spread_run *runs, size_t count)
 {
-    fprintf(out, "\n%28s %31s %23s %7s\n", "", "rounds until the last one knows", "rounds until so many", "theory");
+    fprintf(out, "\n%28s %31s %23s %7s\n", "", "rounds until the last one knows", "rounds to reach", "theory");
     fprintf(out, "%9s  %-10s %6s  %7s %7s %7s %7s %7s %7s %7s %7s\n", "nodes", "mode", "fanout", "mean", "p50", "p99", "max", "50%", "90%", "99%",
             "rounds");
     for (const struct spread_run *run = runs; run < runs + count; run++) {
