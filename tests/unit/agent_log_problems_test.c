@@ -117,6 +117,61 @@ static void a_conflict_counts_only_if_the_first_address_lives_on(void **state)
     assert_string_equal(first_after(10)->kind->id, "name-conflict");
 }
 
+static void a_conflict_ends_when_the_clone_joins_under_another_name(void **state)
+{
+    (void)state;
+    struct hearsay_event event = {.type = HEARSAY_CONFLICT, .member = {.name = "n2", .status = HEARSAY_ALIVE}};
+    event.other_address = world.nodes[0].place;
+    event.other_address.bytes[3] = 3;
+    hearsay_problems_on_event(list, world.now, &event);
+    assert_string_equal(first_after(10)->kind->id, "name-conflict");
+    small_world_add(&world, "n3", 3, "", NULL, true);
+    assert_null(first_after(1));
+
+    hearsay_problems_on_event(list, world.now, &event); /* now n3 may be the clone's former name */
+    assert_string_equal(first_after(10)->kind->id, "name-conflict");
+}
+
+static void send_another_label(uint8_t last_octet)
+{
+    static const uint8_t packet[] = {MESSAGE_LABEL, 1, 'x', MESSAGE_PING, 0x80};
+    struct hearsay_address from = world.nodes[0].place;
+    from.bytes[3] = last_octet;
+    hearsay_receive_packet(world.nodes[0].node, world.now, &from, packet, sizeof packet);
+
+    for (struct hearsay_output output; hearsay_next_output(world.nodes[0].node, &output);) {
+        if (output.type == HEARSAY_NOTIFY) {
+            hearsay_problems_on_event(list, world.now, &output.event);
+        }
+    }
+}
+
+static void one_refusal_beside_a_healthy_member_ends_early_but_a_series_does_not(void **state)
+{
+    (void)state;
+    small_world_add(&world, "n2", 2, "", NULL, true);
+    assert_null(first_after(5));
+    send_another_label(2);
+    assert_string_equal(first_after(19)->kind->id, "wrong-label");
+    assert_null(first_after(2));
+
+    assert_null(first_after(40));
+    send_another_label(2);
+    assert_non_null(first_after(99));
+    assert_null(first_after(2));
+}
+
+static void refusals_end_early_once_their_host_has_joined(void **state)
+{
+    (void)state;
+    for (int attempt = 0; attempt < 3; attempt++) {
+        send_another_label(2);
+        assert_non_null(first_after(31));
+    }
+    small_world_add(&world, "n2", 2, "", NULL, true);
+    assert_null(first_after(1));
+}
+
 static void a_worn_key_and_a_foreign_cluster_end_with_their_cause(void **state)
 {
     (void)state;
@@ -328,6 +383,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_problem_begins_once_and_ends_when_nobody_renews_it, start, tear_down),
         cmocka_unit_test_setup_teardown(a_flood_of_strangers_is_bounded_and_hides_nothing, start, tear_down),
         cmocka_unit_test_setup_teardown(a_conflict_counts_only_if_the_first_address_lives_on, start, tear_down),
+        cmocka_unit_test_setup_teardown(a_conflict_ends_when_the_clone_joins_under_another_name, start, tear_down),
+        cmocka_unit_test_setup_teardown(one_refusal_beside_a_healthy_member_ends_early_but_a_series_does_not, start, tear_down),
+        cmocka_unit_test_setup_teardown(refusals_end_early_once_their_host_has_joined, start, tear_down),
         cmocka_unit_test_setup_teardown(a_worn_key_and_a_foreign_cluster_end_with_their_cause, start, tear_down),
         cmocka_unit_test_setup_teardown(without_memory_a_problem_is_left_out, start, tear_down),
         cmocka_unit_test_setup_teardown(a_document_of_any_length_arrives_whole, start, tear_down),

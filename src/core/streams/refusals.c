@@ -7,11 +7,29 @@
 #include "core/turn/outbox.h"
 
 #define REFUSALS_PAUSE_US 60000000u
+#define REFUSALS_SERIES_GAP_US 100000000u
+
+static void extend_refusal_series(struct refusals *r, const struct hearsay_address *host, uint64_t now)
+{
+    struct refusal_series *entry = r->series;
+    for (unsigned i = 1; i < REFUSALS_MAX && !address_same_host(&entry->host, host); i++) {
+        if (address_same_host(&r->series[i].host, host) || r->series[i].last_us < entry->last_us) {
+            entry = &r->series[i];
+        }
+    }
+
+    bool goes_on = address_same_host(&entry->host, host) && now - entry->last_us < REFUSALS_SERIES_GAP_US;
+    *entry = (struct refusal_series){*host, goes_on ? entry->first_us : now, now};
+}
 
 void refusals_note_text(struct refusals *r, struct turn *turn, const struct hearsay_address *from, enum envelope_fault fault,
                         const char *text)
 {
     bool is_about_settings = fault == ENVELOPE_LABEL || fault == ENVELOPE_PLAINTEXT || fault == ENVELOPE_CIPHER;
+    if (is_about_settings) {
+        extend_refusal_series(r, from, turn->host_now);
+    }
+
     unsigned free_index = REFUSALS_MAX;
     for (unsigned i = 0; i < REFUSALS_MAX; i++) {
         bool is_fresh = r->told[i].at != 0 && turn->now - r->told[i].at < REFUSALS_PAUSE_US;

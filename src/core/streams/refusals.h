@@ -18,6 +18,10 @@ struct refusals {
         uint64_t at; /* 0 = free */
         bool is_about_settings;
     } told[REFUSALS_MAX];
+    struct refusal_series {
+        struct hearsay_address host;
+        uint64_t first_us, last_us; /* on the host's clock */
+    } series[REFUSALS_MAX];         /* of the latest hosts with another key or label, whether reported or not */
 };
 
 /* Notifies HEARSAY_REFUSED unless it is too soon, or nothing was wrong. */
