@@ -5,6 +5,7 @@
 #include "common/arrivals.h"
 
 #include "core/base/bytes.h"
+#include "core/turn/stream_view.h"
 
 uint64_t arrivals_count_refused(const struct hearsay_node *node)
 {
@@ -52,6 +53,18 @@ bool arrivals_note_event(struct own_address *own, const struct hearsay_node *nod
 static bool is_from_self(const struct arrival_path *path, uint16_t own_port)
 {
     return address_same_host(&path->from, &path->local) && (path->way != BY_DATAGRAM || path->from.port == own_port);
+}
+
+bool arrivals_note_visitor(struct own_address *own, struct hearsay_node *node, const struct arrival_path *path, uint32_t stream,
+                           struct hearsay_bytes bytes)
+{
+    if (path->way != BY_ACCEPTED_STREAM || !own_address_awaits_visitor(own, &path->local) || is_from_self(path, 0) ||
+        arrivals_has_company(node) || !views_completes_join(node, stream, bytes)) {
+        return false;
+    }
+
+    own_address_note_visitor(own);
+    return true;
 }
 
 bool arrivals_note(struct own_address *own, const struct hearsay_node *node, const struct arrival_path *path, uint16_t own_port,

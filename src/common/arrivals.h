@@ -22,6 +22,9 @@ uint64_t arrivals_count_refused(const struct hearsay_node *node);
 void arrivals_note_company(struct own_address *own, const struct hearsay_node *node, uint64_t now);
 /* Returns true if the event has left the node without living members. */
 bool arrivals_note_event(struct own_address *own, const struct hearsay_node *node, const struct hearsay_event *event, uint64_t now);
+/* Call it before an input. If it returns true, choose the address first: the node's answer will tell a visitor where to reach it. */
+bool arrivals_note_visitor(struct own_address *own, struct hearsay_node *node, const struct arrival_path *path, uint32_t stream,
+                           struct hearsay_bytes bytes);
 /* Call it after an input that was not refused. Returns true if the sender is a peer that the node has dialled from another address. */
 bool arrivals_note(struct own_address *own, const struct hearsay_node *node, const struct arrival_path *path, uint16_t own_port,
                    uint64_t now);

@@ -231,6 +231,32 @@ static void visits_may_repeat_and_short_ones_move_nothing(void **state)
     }
 }
 
+static void a_lone_node_goes_back_at_once_for_the_next_visitor(void **state)
+{
+    (void)state;
+    meet_at(OVERLAY, true, 0);
+    keep_company(0, 0, 2);
+    assert_false(own_address_awaits_visitor(&own, &cards[OVERLAY].address));
+    assert_true(settles_at(6, LAN, OWN_PRESENT));
+
+    for (uint64_t at = 100; at < 1000; at += 100) {
+        assert_false(own_address_awaits_visitor(&own, &cards[PUBLIC].address));
+        assert_true(own_address_awaits_visitor(&own, &cards[OVERLAY].address));
+        own_address_note_visitor(&own);
+        assert_true(settles_at(at, OVERLAY, OWN_VISITED));
+        keep_company(1, 0, at);
+        confirm();
+        keep_company(0, 0, at + 2);
+        assert_true(settles_at(at + 22, LAN, OWN_RETURNED));
+    }
+
+    keep_company(1, 0, 1000); /* a member on the LAN holds it, even while that is failed */
+    confirm();
+    assert_false(own_address_awaits_visitor(&own, &cards[OVERLAY].address));
+    keep_company(0, 1, 1010);
+    assert_false(own_address_awaits_visitor(&own, &cards[OVERLAY].address));
+}
+
 static void a_network_takes_a_floating_address_only_by_name_or_in_need(void **state)
 {
     (void)state;
@@ -319,6 +345,7 @@ int main(void)
         cmocka_unit_test_setup(one_member_holds_a_node_at_its_default, reset),
         cmocka_unit_test_setup(only_a_deserted_address_is_given_back, reset),
         cmocka_unit_test_setup(visits_may_repeat_and_short_ones_move_nothing, reset),
+        cmocka_unit_test_setup(a_lone_node_goes_back_at_once_for_the_next_visitor, reset),
         cmocka_unit_test_setup(a_network_takes_a_floating_address_only_by_name_or_in_need, reset),
         cmocka_unit_test_setup(a_lone_node_returns_to_its_default_and_stays, reset),
         cmocka_unit_test_setup(the_list_counts_once_and_only_without_a_record, reset),

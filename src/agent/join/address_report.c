@@ -17,6 +17,7 @@ static const struct hearsay_problem_kind undecided = {
 
 static const char *const reasons[OWN_SOURCES] = {
     [OWN_GIVEN] = "its network or interface has that address now",
+    [OWN_VISITED] = "a member joins it there, and its last visitor needed that address",
     [OWN_MET] = "no member has reached the former one, and it met its members over the new one",
     [OWN_POLLED] = "at least as many members reach only the new one as reach the former one",
     [OWN_RETURNED] = "the members that needed the former one are gone",

@@ -173,6 +173,42 @@ def a_server_serves_a_container_and_then_returns(lab):
     assert own_address(a.restart()) == "192.168.1.1"
 
 
+def report_as_a_short_job(job, seed, number, *flags):
+    job.start("--join", "100.64.0.1", *flags)
+    job.run("event", "--coalesce=false", f"report-{number}")
+    job.stop(signal.SIGINT)
+    within("the event has arrived", (seed.data / f"report-{number}").exists)
+
+
+def a_short_job_finds_the_seed_where_the_last_one_did(lab):
+    """The first job finds the stored sample, and the second one what the seed has written itself."""
+    secrets = ("--label", "shop", "--encrypt", "A" * 43 + "=")
+    a, job = in_both(lab, "a", 1), Machine(lab, "job", "wg0 overlay 100.64.0.2/10")
+    record, sample = a.data / "own-address", (SAMPLES / "own-address-visited").read_text()
+    a.data.mkdir()
+    record.write_text(sample)
+    a.start_with_data(*secrets, "--event-handler", f"user=touch {a.data}/$SERF_USER_EVENT")
+
+    assert job.call(PROGRAM, "inspect", *secrets, "100.64.0.1").returncode == 0
+    assert job.call(PROGRAM, "agent", "--label", "shop", "--join", "100.64.0.1").returncode == 1
+    assert not a.logged("moved from the address")
+
+    for number in 1, 2:
+        assert own_address(a) == "192.168.1.1"
+        report_as_a_short_job(job, a, number, *secrets)
+        within("the seed gives the address up", lambda: list(a.members()) == ["a"] and record.read_text() == sample)
+        a.restart()
+
+
+def a_job_that_never_stays_reaches_the_seed_from_its_second_run(lab):
+    a, job = in_both(lab, "a", 1), Machine(lab, "job", "wg0 overlay 100.64.0.2/10")
+    a.start_with_data("--event-handler", f"user=touch {a.data}/$SERF_USER_EVENT")
+    job.start("--join", "100.64.0.1").stop(signal.SIGKILL)
+    for number in 1, 2:
+        within("the seed is back on its LAN", lambda: a.logged("to 192.168.1.1, because") == number)
+        report_as_a_short_job(job, a, number)
+
+
 def a_visitor_on_the_lan_leaves_an_overlay_alone(lab):
     homes = {at_home(lab, f"n{i}", i).start(*join("100.64.0.1")): f"100.64.0.{i}" for i in (1, 2, 3)}
     expect_cluster(homes)
@@ -460,18 +496,19 @@ QUICK = [a_server_serves_a_container_and_then_returns, a_visitor_that_stays_does
          the_route_to_a_seed_moves_nobody, an_agent_waits_for_its_network_and_follows_it, a_network_keeps_its_address_and_takes_a_port,
          mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind, the_default_applies_without_the_flag_or_the_link,
          many_ipv6_addresses_cost_little, a_bound_node_never_advertises_its_other_card, the_wait_names_the_card_that_lacks_the_network,
-         a_network_skips_a_floating_address]
+         a_network_skips_a_floating_address, a_short_job_finds_the_seed_where_the_last_one_did]
 SLOW = [the_recipe_for_an_overlay_works, the_wait_ends_after_a_minute, a_lossy_wan_moves_nobody, only_a_record_outlasts_a_blocked_lan,
         blocked_udp_moves_nobody, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay, a_seed_returns_to_its_lan_after_a_restart_too,
         a_private_card_is_taken_only_on_request, a_first_node_without_seeds_moves_too, a_program_follows_the_same_table,
         two_nodes_find_each_other_after_one_join,
         tasks_of_a_swarm_leave_the_ingress_network, hosts_that_only_ipv6_connects_move_there, a_scanner_at_home_confirms_nothing,
         the_remedy_names_the_network_where_a_lan_hides_the_overlay, a_later_move_leaves_the_former_peer_alone,
-        a_visitor_on_the_lan_leaves_an_overlay_alone]
+        a_visitor_on_the_lan_leaves_an_overlay_alone, a_job_that_never_stays_reaches_the_seed_from_its_second_run]
 WITHOUT_WITNESS = [the_recipe_for_an_overlay_works, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay,
                    a_network_keeps_its_address_and_takes_a_port, mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind,
                    the_wait_ends_after_a_minute, two_nodes_find_each_other_after_one_join, a_seed_returns_to_its_lan_after_a_restart_too,
                    many_ipv6_addresses_cost_little, a_later_move_leaves_the_former_peer_alone, a_bound_node_never_advertises_its_other_card,
                    the_wait_names_the_card_that_lacks_the_network, a_network_skips_a_floating_address,
-                   a_server_serves_a_container_and_then_returns, a_visitor_on_the_lan_leaves_an_overlay_alone]
+                   a_server_serves_a_container_and_then_returns, a_visitor_on_the_lan_leaves_an_overlay_alone,
+                   a_short_job_finds_the_seed_where_the_last_one_did, a_job_that_never_stays_reaches_the_seed_from_its_second_run]
 WITNESSED = [test for test in QUICK + SLOW if test not in WITHOUT_WITNESS]
