@@ -88,7 +88,8 @@ static void lying_lengths_cost_nothing(void **state)
     set_key(f);
     assert_int_equal(feed_anew(f, BYTES(10, 1, 0x40, 0, 0)), STREAM_MORE);
     assert_true(f->reader.raw.capacity <= 64);
-    expect_bad(f, BYTES(10, 1, 0x40, 0, 1), ENVELOPE_CIPHER);
+    expect_bad(f, BYTES(10, 1, 0x40, 0, 1), ENVELOPE_TOO_LARGE);
+    expect_bad(f, BYTES('\n', 'h', 'e', 'l', 'p'), ENVELOPE_UNKNOWN_TYPE);
     expect_bad(f, BYTES(10, 0, 0, 0, 28), ENVELOPE_CIPHER);
 }
 

@@ -69,6 +69,9 @@ void refusals_note(struct refusals *r, struct turn *turn, const struct hearsay_a
                            has_keys ? "none of our keys can decrypt it: it was encrypted with another key, or is not gossip"
                                     : "it is encrypted, but this node has no key");
         return;
+    case ENVELOPE_TOO_LARGE:
+        refusals_note_text(r, turn, from, fault, "it has more than 20 MiB: the sender needs a smaller state or message, or no compression");
+        return;
     default:
         refusals_note_text(r, turn, from, fault, "it cannot be decoded: an incompatible version, or not gossip");
     }

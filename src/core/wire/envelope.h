@@ -39,7 +39,8 @@ enum envelope_fault {
     ENVELOPE_TRUNCATED,
     ENVELOPE_UNKNOWN_TYPE,
     ENVELOPE_MALFORMED, /* streams: a body that is no msgpack, or with impossible numbers */
-    ENVELOPE_NO_MEMORY
+    ENVELOPE_NO_MEMORY,
+    ENVELOPE_TOO_LARGE  /* streams: an encrypted block above STREAM_ENCRYPTED_MAX */
 };
 
 /* Bytes that encryption and label add to a packet: 0, 29 or 45, plus 2 + label. */

@@ -59,7 +59,7 @@ static enum stream_status next_sealed(struct frames *f, struct hearsay_bytes in,
     }
     uint32_t size = bytes_get_u32(in.data + 1);
     if (size < SEALED_LEAST || size > FRAMES_MAX) {
-        return bad(f, ENVELOPE_CIPHER);
+        return bad(f, size > FRAMES_MAX ? ENVELOPE_MALFORMED : ENVELOPE_CIPHER);
     }
     if (in.size - SEALED_HEAD < size) {
         return STREAM_MORE;

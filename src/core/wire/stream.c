@@ -77,7 +77,10 @@ static enum stream_status decrypt(struct stream_reader *s, struct hearsay_bytes 
         return STREAM_MORE;
     }
     uint32_t size = bytes_get_u32(s->raw.data + 1);
-    if (size > STREAM_ENCRYPTED_MAX || size < BLOCK_LEAST) {
+    if (size > STREAM_ENCRYPTED_MAX) {
+        return bad(s, envelope_may_be_gossip(buffer_bytes(&s->raw), true) ? ENVELOPE_TOO_LARGE : ENVELOPE_UNKNOWN_TYPE);
+    }
+    if (size < BLOCK_LEAST) {
         return bad(s, ENVELOPE_CIPHER);
     }
     if (s->raw.size - ENCRYPT_HEAD < size) {
