@@ -51,11 +51,11 @@ bool recipient_is_alone(const struct membership *b)
     return true;
 }
 
-/* Does the seal fit a member that left and has joined again from another address? It must be able to refute its leave from there. */
+/* Does the seal fit a member that has left or failed, and is back at another address? It must be able to refute from there. */
 static bool is_returning(const struct membership *b, uint32_t slot, const uint8_t *given)
 {
     const struct members *m = &b->members;
-    if (slot == MEMBERS_NONE || members_at(m, slot)->state != MESSAGE_STATE_LEFT) {
+    if (slot == MEMBERS_NONE || members_is_living(m, slot)) {
         return false;
     }
 
