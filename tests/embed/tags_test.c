@@ -3,6 +3,7 @@
  * Tags as users give them: one without a value is refused, and of one given twice the last value counts.
  */
 #include <hearsay/hearsay.h>
+#include <hearsay/problems.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -76,11 +77,47 @@ static void the_last_value_of_a_tag_counts(void **state)
     hearsay_destroy(node);
 }
 
+/* The node is alone, so its unannounced store is no problem. */
+static void expect_ignored(enum hearsay_personality protocol, const char *expected)
+{
+    struct hearsay_options options;
+    hearsay_options_lan(&options);
+    hearsay_options_memberlist(&options);
+    hearsay_options_protocol(&options, protocol);
+    options.name = "a";
+    options.advertise = (struct hearsay_address){.bytes = {127, 0, 0, 1}, .port = 7946, .size = 4};
+    options.tags = &(struct hearsay_tag){"zone", "a"};
+    options.tag_count = options.store = 1;
+    options.site_tag = "zone";
+    options.meta = hearsay_string("meta");
+    struct hearsay_node *node = hearsay_create(&options, 1, NULL);
+    assert_non_null(node);
+
+    char text[256] = "";
+    struct hearsay_problems *problems = hearsay_node_problems(node);
+    hearsay_problems_check(problems, 1, node, NULL);
+    for (const struct hearsay_problem *p = NULL; (p = hearsay_problems_next(problems, p)) != NULL;) {
+        assert_string_equal(p->kind->id, "setting-ineffective");
+        strncat(text, p->about, 20);
+        strncat(text, " ", 2);
+    }
+    assert_string_equal(text, expected);
+    hearsay_destroy(node);
+}
+
+static void options_of_the_other_protocol_are_reported(void **state)
+{
+    (void)state;
+    expect_ignored(HEARSAY_SERF, "meta ");
+    expect_ignored(HEARSAY_MEMBERLIST, "tags site_tag ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_tag_or_member_without_a_text_is_refused),
         cmocka_unit_test(the_last_value_of_a_tag_counts),
+        cmocka_unit_test(options_of_the_other_protocol_are_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
