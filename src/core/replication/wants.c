@@ -235,7 +235,10 @@ bool wants_add(struct wants *wants, const struct hearsay_allocator *memory, uint
         clear_offers_up_to(want, before.hlc);
         want->what = *what;
     }
-    want->what.how = before.how | what->how;
+
+    /* What repair brings is not passed on. That must not stick to later versions, since the want of a hot key never ends. */
+    unsigned kept = what->hlc > before.hlc ? before.how & ~(unsigned)INTAKE_FROM_REPAIR : before.how;
+    want->what.how = kept | what->how;
 
     if (offer == NULL && (offer = offer_of_source(want, NULL)) != NULL) {
         *offer = (struct want_offer){.source = source, .want = want, .hlc = what->hlc};
