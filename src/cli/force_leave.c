@@ -62,7 +62,18 @@ static bool names_as_missing(const json_t *incidents, const char *name)
     return false;
 }
 
-/* A member that has not come back after a cold start is in no member list. Only the diagnosis knows it. */
+static bool names_as_lost_seed(const json_t *problems, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        const json_t *problem = json_array_get(problems, i);
+        if (strcmp(PROBLEM_FIELD(problem, "id"), "seed-lost") == 0 && strcmp(PROBLEM_FIELD(problem, "about"), name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A reaped seed, or a member that has not come back after a cold start, is in no member list. Only the diagnosis knows it. */
 static bool is_missing(const char *name)
 {
     struct client client = {.rpc.fd = -1};
@@ -71,7 +82,8 @@ static bool is_missing(const char *name)
 
     while (is_asking) {
         json_t *diagnosis = ask_for_diagnosis(&client);
-        is_named = names_as_missing(json_object_get(diagnosis, "incidents"), name);
+        is_named = names_as_missing(json_object_get(diagnosis, "incidents"), name) ||
+                   names_as_lost_seed(json_object_get(diagnosis, "problems"), name);
         is_asking = !is_named && json_is_true(json_object_get(diagnosis, "asking")) && clock_now_us() < until_us;
         json_decref(diagnosis);
         (void)poll(NULL, 0, is_asking ? LOOK_EVERY_MS : 0);

@@ -52,6 +52,7 @@ static struct ledger_slots ledger_slots_of(const struct ledger_record *r)
                                      .reader = r->position.is_own ? STORED_OF_SELF : STORED_OF_PEER,
                                      .life = r->position.life,
                                      .number = r->position.next_number,
+                                     .last_number = r->position.confirmed,
                                      .ltime = r->position.ltime,
                                      .from = r->position.from};
     case LEDGER_LARGE:
@@ -137,10 +138,13 @@ static struct ledger_record ledger_record_of_position(const struct ledger_slots 
     switch (s->reader) {
     case STORED_OF_PEER:
     case STORED_OF_SELF:
-        return (struct ledger_record){
-            .kind = LEDGER_POSITION,
-            .position = {
-                .life = s->life, .next_number = s->number, .ltime = s->ltime, .from = s->from, .is_own = s->reader == STORED_OF_SELF}};
+        return (struct ledger_record){.kind = LEDGER_POSITION,
+                                      .position = {.life = s->life,
+                                                   .next_number = s->number,
+                                                   .confirmed = s->last_number,
+                                                   .ltime = s->ltime,
+                                                   .from = s->from,
+                                                   .is_own = s->reader == STORED_OF_SELF}};
     case STORED_OF_LARGE:
         return (struct ledger_record){.kind = LEDGER_LARGE, .large.id = s->life};
     case STORED_OF_MEMBER:

@@ -37,6 +37,7 @@ struct ledger_joined {
 /* The node has passed a sender's events below next_number. */
 struct ledger_position {
     uint64_t life, next_number, ltime;
+    uint64_t confirmed; /* of our own life: the events up to this number have reached another member */
     const char *from;
     bool is_own;
 };

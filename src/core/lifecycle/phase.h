@@ -31,6 +31,7 @@ enum phase_input {
     ON_LEAVE,
     ON_EVICTION,
     ON_GOODBYE_DONE, /* it has finished sending its leave message */
+    ON_WAKING,       /* it has given up its member list after a long suspension */
     PHASE_INPUTS
 };
 

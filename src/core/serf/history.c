@@ -338,9 +338,13 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
     h->newest = e;
     h->bytes += cost_of(h, e->size);
 
+    bool is_event = h->kind != HISTORY_NOTICES;
     if (origin.is_own) {
         s->is_anchored = true;
+        s->unconfirmed = s->unconfirmed == 0 && is_event ? 1 : s->unconfirmed;
     } else {
+        h->heard_life = is_event && origin.teller != UINT32_MAX ? s->life : 0;
+        h->heard_from = origin.teller;
         abandon_life_if_taken(h, s, e->number + 1);
     }
     if (s->search.ask_at == 0) {
@@ -570,6 +574,14 @@ void history_skip(struct history *h, struct turn *turn, struct history_sender *s
 
 /* ---- positions ---- */
 
+void history_confirm(struct turn *turn, struct history_sender *s, uint64_t end)
+{
+    if (s->unconfirmed != 0 && s->unconfirmed < end) {
+        s->unconfirmed = end;
+        outbox_notify(turn->outbox, &(struct hearsay_event){.type = HEARSAY_EVENTS_CONFIRMED, .life = s->life, .last_number = end - 1});
+    }
+}
+
 void history_hear_position(struct history *h, struct turn *turn, const struct repair_position *position, uint32_t teller, bool starts_here)
 {
     int64_t last_at = history_host_time(turn, position->age_ms);
@@ -584,6 +596,7 @@ void history_hear_position(struct history *h, struct turn *turn, const struct re
         return;
     }
 
+    history_confirm(turn, s, position->end);
     abandon_life_if_taken(h, s, position->end);
     raise_end(h, turn, s, position->end, last_at);
     if (s->is_age_restored && position->end == s->end && last_at < s->last_at) {

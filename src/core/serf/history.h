@@ -39,9 +39,10 @@ struct history_entry {
 
 struct history_sender {
     uint64_t life;
-    uint64_t next; /* all numbers below are delivered or skipped */
-    uint64_t end;  /* one more than the highest number that is known to exist */
-    uint64_t fact; /* the hash that represents this sender in the sketch; 0 = none */
+    uint64_t next;        /* all numbers below are delivered or skipped */
+    uint64_t end;         /* one more than the highest number that is known to exist */
+    uint64_t fact;        /* the hash that represents this sender in the sketch; 0 = none */
+    uint64_t unconfirmed; /* of our own lives: no other member is known to have the numbers from this one on; else 0 */
     /* Host times: when number end - 1 was sent, when the newest message that we do not keep was sent, and when `end` last grew. */
     int64_t last_at, gone_at, touched_at;
     struct history_entry **entries; /* by number, from `first` on */
@@ -69,6 +70,8 @@ struct history {
     struct event_start start;
     uint64_t skipped_at;                 /* host time when we last passed numbers whose events we have not seen; 0 = never */
     int64_t needed_from[2], reviewed_at; /* host times: the last two results of history_expiry_review, and when it ran */
+    uint64_t heard_life;                 /* of the last message that a member has sent us in this turn; 0 = none */
+    uint32_t heard_from;                 /* the slot of that member */
     struct timer timer;                  /* number: kind */
 };
 
@@ -113,6 +116,8 @@ void history_skip(struct history *h, struct turn *turn, struct history_sender *s
 /* Handles a member's report of how far a sender has got, and searches for what we lack. teller: that member's slot, or UINT32_MAX.
  * starts_here: we skip the events before that position, unless we have had messages of the sender. */
 void history_hear_position(struct history *h, struct turn *turn, const struct repair_position *position, uint32_t teller, bool starts_here);
+/* Another member has got as far as `end` with this sender. Tells the host if that confirms events of our own. */
+void history_confirm(struct turn *turn, struct history_sender *s, uint64_t end);
 void history_put_position(const struct history *h, const struct turn *turn, const struct history_sender *s, struct writer *w);
 /*
  * Restores the position that a former run had reached. Pass our own lives oldest first. Unless is_exact, a run without a journal may have
@@ -147,6 +152,8 @@ void history_expiry_review(struct history *h, const struct turn *turn, uint32_t 
 int64_t history_needed_from(const struct history *h);
 /* Forgets what is too old, and sets the timer for that and for the next search. */
 void history_expiry_tidy(struct history *h, struct turn *turn);
+/* Messages age during a suspension, which host time does not count. Our own do so only if they have reached another member. */
+void history_expiry_on_resumed(struct history *h, struct turn *turn, uint64_t suspended_ms);
 /* Makes the timer fire by this instant. */
 void history_wake(struct history *h, struct turn *turn, uint64_t at);
 

@@ -101,3 +101,22 @@ void history_expiry_tidy(struct history *h, struct turn *turn)
         history_wake_by_host_time(h, turn, now);
     }
 }
+
+void history_expiry_on_resumed(struct history *h, struct turn *turn, uint64_t suspended_ms)
+{
+    int64_t slept_us = (int64_t)turn_ms(suspended_ms < UINT32_MAX ? suspended_ms : UINT32_MAX);
+    for (struct history_entry *e = h->oldest; e != NULL; e = e->newer) {
+        if (e->sender->unconfirmed == 0 || e->number < e->sender->unconfirmed) {
+            e->sent_at -= slept_us;
+        }
+    }
+
+    for (uint32_t i = 0; i < h->count; i++) {
+        struct history_sender *s = h->senders[i];
+        s->gone_at -= slept_us;
+        if (s->unconfirmed == 0 || s->end <= s->unconfirmed) {
+            s->last_at -= slept_us;
+        }
+    }
+    history_expiry_tidy(h, turn);
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Remembers the seeds that this node has reaped as failed, so that an outage does not turn into health by lasting. Such a seed is *lost*
+ * until it answers, or until somebody says that it has left. A load balancer has no name of its own, so it counts as lost under the name of
+ * the member that was reaped last.
+ */
+#ifndef HEARSAY_LIFECYCLE_LOST_SEEDS_H
+#define HEARSAY_LIFECYCLE_LOST_SEEDS_H
+
+#include "core/lifecycle/rounds.h"
+
+/* Call it while the member still has its slot. */
+void lost_seeds_on_reap(struct rounds *r, const struct turn *turn, const struct identity *member, bool has_left);
+/* A member that we no longer list has left, or was removed with force-leave. */
+void lost_seeds_on_leave(struct rounds *r, struct hearsay_bytes name);
+
+/* Returns the lost member behind this address, or NULL. */
+const struct identity *lost_seeds_at(const struct rounds *r, const struct hearsay_address *address);
+bool lost_seeds_in(const struct rounds *r, const struct seed_list *list);
+bool lost_seeds_any(const struct rounds *r);
+/* Returns the next lost seed that is worth a warning, or NULL. *position starts at 0. */
+const struct seed_answer *lost_seeds_next(const struct rounds *r, size_t *position);
+
+#endif

@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Members that return after the others have reaped them. Here that takes a minute instead of a day.
+ */
+#include "../lib/story.h"
+
+#include <hearsay/cluster.h>
+#include <hearsay/lifecycle.h>
+#include <hearsay/problems.h>
+
+#include <string.h>
+
+#define LONG_AWAY seconds(300)
+#define WEEK_MS (UINT64_C(7) * 86400000)
+
+static void (*tell_story)(void *context, struct host *host, const struct hearsay_event *event);
+static unsigned untold_leaves;
+
+/* Seed number k is the host n(k + 1). */
+static void resolve_seeds(void *context, struct host *host, const struct hearsay_event *event)
+{
+    if (event->type == HEARSAY_RESOLVE_SEED) {
+        struct hearsay_target target = {.address = world_address(host->world->hosts[event->number]->place)};
+        bool is_own = event->number == host->number;
+        struct hearsay_resolved_seed seed = {event->ticket, (uint32_t)event->number, &target, !is_own, .has_own = is_own};
+        hearsay_seed_resolved(host->node, host_now(host), &seed);
+        return;
+    }
+
+    untold_leaves += event->type == HEARSAY_LEAVE_DONE && event->text != NULL;
+    tell_story(context, host, event);
+}
+
+static void forgetful(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    (void)c, (void)number;
+    o->reconnect_timeout_ms = o->tombstone_timeout_ms = 60000;
+}
+
+/* The first `seeds` hosts are the seeds of all. Without an interval, each joins once. */
+static void begin(struct story *c, unsigned count, unsigned seeds, uint32_t interval_ms)
+{
+    untold_leaves = 0;
+    tell_story = story_world(c)->options.on_event;
+    story_world(c)->options.on_event = resolve_seeds;
+    start_apart_with(c, count, forgetful);
+
+    for (unsigned i = 1; i <= count; i++) {
+        struct host *host = host_of(c, n(i));
+        hearsay_set_cluster(host->node, (struct hearsay_cluster_id){1, 7}, HEARSAY_CLUSTER_KNOWN, NULL);
+        if (interval_ms > 0) {
+            hearsay_set_join_interval(host->node, interval_ms);
+        }
+        hearsay_err err = hearsay_add_seeds(host->node, host_now(host), HEARSAY_SEEDS_REPEATED, seeds, false, false, &(uint32_t){0});
+        expect(c, err == HEARSAY_OK, "it takes its seeds");
+        host_drain(host);
+    }
+    expect_converged_within(c, seconds(10));
+    advance(c, seconds(10));
+}
+
+static bool warns_of_seed(struct story *c, nodes who)
+{
+    struct hearsay_problems *list = hearsay_problems_create(NULL, NULL, NULL);
+    hearsay_problems_check(list, host_now(host_of(c, who)), host_of(c, who)->node, NULL);
+
+    bool warns = false;
+    for (const struct hearsay_problem *p = NULL; (p = hearsay_problems_next(list, p)) != NULL;) {
+        warns |= strcmp(p->kind->id, "seed-lost") == 0;
+    }
+    hearsay_problems_destroy(list);
+    return warns;
+}
+
+static void retire_first_seed(struct story *c, nodes by)
+{
+    struct host *host = host_of(c, by);
+    expect(c, hearsay_force_leave(host->node, host_now(host), "n1", false) == HEARSAY_ERR_UNKNOWN_MEMBER, "n1 has been reaped");
+    host_drain(host);
+    advance(c, seconds(5));
+}
+
+/* ---- outages ---- */
+
+STORY(two_sites_that_have_reaped_each_other_warn_and_merge_again)
+{
+    begin(c, 4, 2, 5000);
+    partition(c, n1 | n3, n2 | n4);
+    advance(c, LONG_AWAY);
+    expect_sees(c, n1 | n3, n2 | n4, NONE);
+    expect(c, warns_of_seed(c, n1) && warns_of_seed(c, n4), "both sites warn");
+
+    mend(c);
+    expect_converged_within(c, seconds(30));
+    expect(c, !warns_of_seed(c, n1) && !warns_of_seed(c, n4), "the warnings end");
+}
+
+STORY(a_host_that_joined_once_stays_isolated_and_returns)
+{
+    begin(c, 5, 1, 0);
+    cut(c, n5, everyone);
+    advance(c, LONG_AWAY);
+    expect_sees(c, n5, except(n5), NONE);
+    expect(c, stats_of(c, n5).isolated_ms > 0, "it is still isolated");
+
+    mend(c);
+    expect_converged_within(c, seconds(30));
+    expect_told_within(c, seconds(5), n5, HEARSAY_ISOLATION_OVER, nobody);
+    expect(c, times_told(c, n5, HEARSAY_ROUND_DONE, nobody) == 1, "its program hears of no round after the last");
+}
+
+STORY(force_leave_ends_the_isolation_and_the_warning_after_the_reap)
+{
+    begin(c, 5, 1, 5000);
+    switch_off(c, n1);
+    cut(c, n5, everyone);
+    advance(c, LONG_AWAY);
+    expect(c, stats_of(c, n5).isolated_ms > 0 && warns_of_seed(c, n3), "the seed is missed");
+
+    retire_first_seed(c, n5);
+    retire_first_seed(c, n2);
+    expect(c, stats_of(c, n5).isolated_ms == 0 && !warns_of_seed(c, n5) && !warns_of_seed(c, n3), "nobody misses it any more");
+}
+
+STORY(a_seed_that_has_left_is_not_lost)
+{
+    begin(c, 6, 1, 5000);
+    leave(c, n1);
+    advance(c, seconds(10));
+    crash(c, n1);
+    cut(c, n5, everyone);
+    advance(c, LONG_AWAY);
+    expect(c, stats_of(c, n5).isolated_ms == 0 && !warns_of_seed(c, n5) && !warns_of_seed(c, n3), "nobody misses it");
+}
+
+/* ---- suspensions ---- */
+
+STORY(a_waking_host_revives_nobody_and_learns_who_is_gone)
+{
+    begin(c, 5, 1, 0);
+    freeze(c, n5);
+    cut(c, n5, everyone);
+    crash(c, n4);
+    expect_sees_within(c, seconds(30), n1, n4, DEAD);
+    forget_for_good(c, n1, n4);
+    advance(c, LONG_AWAY);
+
+    thaw(c, n5);
+    advance(c, seconds(1));
+    expect(c, hearsay_why_unready(host_of(c, n5)->node) != NULL, "it is not ready before it has joined");
+    mend(c);
+    expect_converged_within(c, seconds(8));
+    expect_never_sees_for(c, seconds(90), n1 | n2 | n3, n4, ALIVE);
+
+    expect(c, times_told(c, n5, HEARSAY_MEMBER_FAILED, n4) == 1, "its program hears that n4 is gone");
+    expect_never_told(c, n5, HEARSAY_MEMBER_FAILED, n1 | n2 | n3);
+}
+
+static void wake_after_a_week(struct story *c, nodes who)
+{
+    hearsay_store_resumed(host_of(c, who)->node, host_now(host_of(c, who)), WEEK_MS);
+    host_drain(host_of(c, who));
+}
+
+STORY(a_cluster_that_was_suspended_as_a_whole_meets_again)
+{
+    begin(c, 5, 1, 0);
+    for (unsigned i = 1; i <= 5; i++) {
+        wake_after_a_week(c, n(i));
+    }
+    expect_converged_within(c, seconds(5));
+    advance(c, seconds(30));
+    expect_never_told(c, everyone, HEARSAY_MEMBER_FAILED, nobody);
+}
+
+STORY(a_waking_sender_passes_on_only_what_had_reached_nobody)
+{
+    begin(c, 3, 1, 5000);
+    cut(c, n3, everyone);
+    send_event(c, n1, "old", "");
+    expect_told_within(c, ms(50), n1, HEARSAY_EVENTS_CONFIRMED, nobody);
+    switch_off(c, n2);
+    send_event(c, n1, "unsent", "");
+    advance(c, seconds(30));
+
+    wake_after_a_week(c, n1);
+    mend(c);
+    expect_heard_within(c, seconds(90), n3, "unsent");
+    expect_heard_times(c, n3, "old", 0);
+}
+
+/* ---- leaving ---- */
+
+STORY(a_leave_during_a_rejoin_reaches_the_cluster)
+{
+    begin(c, 3, 1, 0);
+    set_tag(c, n3, "role", "web");
+    advance(c, seconds(2));
+    crash(c, n3);
+    advance(c, seconds(20));
+
+    restart(c, n3);
+    join_former(c, n3, n1, n1);
+    leave(c, n3);
+    expect_told_within(c, seconds(8), n3, HEARSAY_LEAVE_DONE, nobody);
+    expect_sees(c, n1 | n2, n3, LEFT);
+    expect(c, untold_leaves == 0, "it has told somebody");
+}
+
+STORY(a_leave_just_after_a_cut_reaches_the_cluster_and_one_during_it_says_so)
+{
+    begin(c, 3, 1, 0);
+    cut(c, n2 | n3, everyone);
+    advance(c, seconds(45));
+    leave(c, n2);
+    expect_told_within(c, seconds(3), n2, HEARSAY_LEAVE_DONE, nobody);
+    crash(c, n2);
+
+    mend(c);
+    leave(c, n3);
+    expect_told_within(c, seconds(8), n3, HEARSAY_LEAVE_DONE, nobody);
+    expect_sees(c, n1, n3, LEFT);
+    expect(c, untold_leaves == 1, "only n2 has told nobody");
+}
+
+int main(int argc, char **argv)
+{
+    return story_main(argc, argv);
+}
