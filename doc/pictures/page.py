@@ -33,6 +33,6 @@ with Stage() as stage:
     agents[-1].stop(signal.SIGKILL)
     tab.shows("#timeline-lines", "cache-2 failed", "is gone")
     tab.shows("#tile-services", "1 unhealthy")
-    tab.shows("#tile-store-box", "6 of 6")
+    tab.shows("#tile-store-box", "6 of 7")
     tab.shows("body", "force-leave cache-2")
     tab.shoot("page")
