@@ -86,3 +86,6 @@ for page in events store services diagnosis consul; do
     act "$page.md: its agent leaves" hearsay leave --rpc-addr "$net.4"
     wait $! || fail "$page.md: its agent has failed"
 done
+
+room=$(grep -o 'may have [0-9]* bytes' "$root/doc/events.md") || fail 'events.md does not say how large an event may be'
+hearsay event large "$(printf %0600d 0)" 2>&1 | grep -qF "$room" || fail "the error of a large event does not say: $room"
