@@ -29,12 +29,14 @@ static const struct absence {
     unsigned expiries, withdrawals, deletes; /* the churn */
     bool is_in_memory;                       /* the absent member is then cut off instead of stopped */
     bool others_restart, others_get_new_disks;
+    bool deletes_unheard; /* the absent member deletes keys before it stops, and crashes as it returns */
 } absences[] = {
     {"expiring keys displace no delete", .expiries = 2 * MARKERS},
     {"withdrawn services displace no delete of a key", .withdrawals = 2 * MARKERS},
     {"markers last without disks", .deletes = MARKERS / 4, .is_in_memory = true},
     {"markers outlive a restart of all members", .deletes = MARKERS / 4, .others_restart = true},
     {"markers are handed over to new disks", .deletes = MARKERS / 4, .others_get_new_disks = true, .others_restart = true},
+    {"a delete that nobody has heard of outlives a crash at the return", .deletes_unheard = true},
     {"beyond the markers, keys return with a warning", .deletes = 3 * MARKERS, .others_restart = true},
 };
 
@@ -62,9 +64,9 @@ static void put_keys(const char *prefix, unsigned first, unsigned count, uint64_
     host_drain(host);
 }
 
-static void delete_keys(const char *prefix, unsigned first, unsigned count)
+static void delete_keys(unsigned node, const char *prefix, unsigned first, unsigned count)
 {
-    struct host *host = cluster->seats[N1]->host;
+    struct host *host = cluster->seats[node]->host;
     for (unsigned i = first; i < first + count; i++) {
         CHECK(hearsay_delete(host->node, host_now(host), key_of(prefix, i), 1, NULL) == HEARSAY_OK);
     }
@@ -122,16 +124,15 @@ static void start_with_old_keys(const struct absence *absence, uint64_t seed)
 
 static void remove_keys_and_churn(const struct absence *absence)
 {
-    delete_keys("deleted", 0, GROUP_KEYS);
     put_keys("given-a-ttl", 0, GROUP_KEYS, SHORT_TTL_MS);
     put_keys("ttl-shortened", 0, GROUP_KEYS, SHORT_TTL_MS);
-    delete_keys(SERVICES, 0, GROUP_KEYS);
+    delete_keys(N1, SERVICES, 0, GROUP_KEYS);
 
     for (unsigned day = 1; day <= CHURN_DAYS; day++) {
         pass(DAY_S);
         put_keys("lease", day * MARKERS, absence->expiries / CHURN_DAYS, SHORT_TTL_MS);
-        delete_keys(SERVICES, day * MARKERS, absence->withdrawals / CHURN_DAYS);
-        delete_keys("job", day * MARKERS, absence->deletes / CHURN_DAYS);
+        delete_keys(N1, SERVICES, day * MARKERS, absence->withdrawals / CHURN_DAYS);
+        delete_keys(N1, "job", day * MARKERS, absence->deletes / CHURN_DAYS);
     }
     pass(QUIET_DAYS * DAY_S);
 }
@@ -143,10 +144,25 @@ static void replace_disk(unsigned node, unsigned seed)
     join(node, seed);
 }
 
+/* The disk drops old tombstones as soon as it has the others' purge line. */
+static void crash_at_the_new_line(struct seat *seat)
+{
+    uint64_t line = seat->host->disk.purge_hlc, until = cluster->world->now + 60 * SECOND_US;
+    cluster->world->options.link.latency_us = 50000; /* so the disk is faster than repair */
+    cluster_boot(seat, true);
+    while (seat->host->disk.purge_hlc == line) {
+        CHECK(cluster->world->now < until);
+        world_run(cluster->world, cluster->world->now + 100);
+    }
+    cluster_crash(seat, true);
+}
+
 static void stay_away(const struct absence *absence)
 {
     struct seat *absent = cluster->seats[ABSENT];
     absent->host->group = 1;
+    delete_keys(absence->deletes_unheard ? ABSENT : N1, "deleted", 0, GROUP_KEYS);
+    pass(1);
     if (!absence->is_in_memory) {
         cluster_crash(absent, true);
     }
@@ -165,6 +181,9 @@ static void stay_away(const struct absence *absence)
     }
 
     absent->host->group = 0;
+    if (absence->deletes_unheard) {
+        crash_at_the_new_line(absent);
+    }
     cluster_boot(absent, true);
     join(ABSENT, N1);
 }
