@@ -76,6 +76,7 @@ static enum ack_origin route_ack(struct arrival *a, struct ping ping, const stru
     case PING_FINAL:
         return awaited_if(final_probe_on_ack(d, a->turn, ping.slot, ack->sequence));
     case PING_CONTROL:
+        isolation_on_voice(&d->isolation, ping.slot);
         return awaited_if(isolation_on_ack(d, a->turn, ack->sequence));
     case PING_SWEEP:
         sweep_on_ack(&d->sweep, ping.slot);

@@ -29,6 +29,10 @@ struct isolation {
     uint64_t began_at;        /* of the present isolation */
     uint64_t ended_at;        /* of the last isolation; a ping sent before then may never have arrived */
     uint64_t ending_until;    /* after a crash: until then we also dial controls, and a refusal counts as an answer */
+
+    uint32_t last_voice;  /* the slot of the member that last pinged us, or answered as a control */
+    uint64_t answered_at; /* the last answer of any member since a round got too few; 0 = none */
+    bool is_accused;      /* others called us silent before the last such round */
 };
 
 static inline bool isolation_holds(const struct isolation *isolation)
@@ -51,6 +55,12 @@ void isolation_ask_briefly(struct detector *d, struct turn *turn, uint32_t excep
 bool isolation_on_ack(struct detector *d, struct turn *turn, uint32_t sequence);
 /* A probe round is due: counts controls that did not answer, and asks others. */
 void isolation_on_round(struct detector *d, struct turn *turn);
+/* A member has pinged us, or answered. The slot may be MEMBERS_NONE. */
+void isolation_on_voice(struct isolation *isolation, uint32_t slot);
+/* A member has shown that it hears us. */
+void isolation_on_answer(struct isolation *isolation, const struct turn *turn);
+/* Most members are silent. Does at least one still answer, while nobody calls us silent? Then our own link works. */
+bool isolation_has_company(const struct detector *d, const struct turn *turn);
 /* Did nobody at all answer the last controls? */
 bool isolation_is_alone(const struct isolation *isolation);
 /* How many of the last controls have not answered; 0 if they were pinged just now, or longer ago than fresh_us. */

@@ -41,6 +41,7 @@ static void hear_prober(struct arrival *a, const struct message_ping *ping)
         former_self_on_probe(a->detector->streams, a->turn, a->speaker);
     }
     arrival_learn_abilities(a, a->speaker, ping->abilities);
+    isolation_on_voice(&a->detector->isolation, a->speaker);
     troubles_on_ping(a->detector, a->turn, a->speaker, ping, a->from, a->is_tunnelled);
 }
 

@@ -55,6 +55,7 @@ struct session {
     bool is_connected, is_filling, is_over_packets_only;
     bool is_heard; /* there was an answer */
     uint32_t epoch, salt;
+    uint32_t their_epoch; /* in the first answer */
     struct question *waiting, *out;
     uint32_t waiting_count, out_count;
     size_t asked_bytes; /* of both lists */
@@ -161,11 +162,13 @@ static void queue_question(void *session, struct turn *turn, struct hearsay_byte
     struct session *s = session;
     if (s->asked_bytes > ASKED_BYTES_MAX) { /* the next repair asks it */
         turn->counters->drop_answer_limit++;
+        s->tally.equal_to = 0;
         return;
     }
     struct question *a = memory_zeros(turn->memory, sizeof *a + message.size);
     if (a == NULL) {
         turn->counters->drop_no_memory++;
+        s->tally.equal_to = 0;
         return;
     }
     a->sequence = ++s->repair->sequence;
@@ -183,6 +186,7 @@ static bool begin_asks(struct talk *t, struct session *s, struct turn *turn, str
 {
     *session = (struct store_message_session){.epoch = s->epoch, .salt = s->salt};
     if (!talk_begin(t, s->repair->exchange, turn, s->peer, s->is_connected ? s->stream : 0, STORE_MESSAGE_ASK, session)) {
+        s->tally.equal_to = 0;
         return false;
     }
     talk_divert(t, queue_question, s);
@@ -293,6 +297,20 @@ static void arm(struct session *s, struct turn *turn)
     timers_set(turn->timers, &s->timer, at > turn->now ? at : turn->now + 1000);
 }
 
+static void tell_outcome(const struct session *s, struct turn *turn)
+{
+    if (!s->is_heard || s->is_filling) {
+        return;
+    }
+
+    uint32_t older = s->epoch < s->their_epoch ? s->epoch : s->their_epoch, newer = s->epoch + s->their_epoch - older;
+    struct repair_outcome outcome = {.peer = s->peer,
+                                     .epoch = older,
+                                     .equal_to = s->tally.equal_to < older ? s->tally.equal_to : older,
+                                     .is_skewed = newer - older > turn->options->store_drift_max_ms / MERKLE_EPOCH_MS};
+    s->repair->on_compared(s->repair->context, turn, &outcome);
+}
+
 /* Sends what may be sent; the session may be over afterwards. */
 static void advance(struct session *s, struct turn *turn)
 {
@@ -307,6 +325,7 @@ static void advance(struct session *s, struct turn *turn)
         dial(s, turn); /* the question was made for a stream that has broken since */
     }
     if (s->waiting == NULL && s->out == NULL) {
+        tell_outcome(s, turn);
         finish(s, turn, NULL);
     } else if (s->out == NULL && s->is_over_packets_only && !s->is_connected && !must_wait(s, turn)) {
         finish(s, turn, "no TCP connection to the other side");
@@ -329,6 +348,7 @@ static struct session *create(struct reconcile *repair, struct turn *turn, uint3
     s->timer.number = ++repair->session_number;
     s->began_at = turn->now;
     s->epoch = merkle_root(&repair->replica->store.merkle).epoch;
+    s->tally.equal_to = s->epoch;
     s->salt = s->epoch ^ repair->session_number * 0x9e3779b9u ^ (uint32_t)repair->replica->origin;
     s->next = repair->sessions;
     repair->sessions = s;
@@ -547,12 +567,21 @@ static bool heard_status(struct session *s, struct turn *turn, struct question *
     return true;
 }
 
+static void note_missing_entries(struct session *s, struct reader body)
+{
+    struct store_message_entry entry;
+    while (!s->is_filling && store_message_next_entry(&body, &entry)) {
+        tree_diff_note_missing(&s->repair->replica->store.merkle, entry.hlc, &s->tally);
+    }
+}
+
 static void hear_entries(struct session *s, struct turn *turn, const struct store_message *m)
 {
     struct reader sections = m->sections, body;
     enum store_message_section_type type;
     while (store_message_next_section(&sections, &type, &body)) {
         if (type == STORE_MESSAGE_ENTRIES) {
+            note_missing_entries(s, body);
             uint32_t count = intake_receive(s->repair->intake, turn, s->peer, body, INTAKE_FROM_REPAIR);
             s->moved_in += count;
             peers_count(s->repair->peers, s->peer, (struct peer_traffic){.entries_in = count});
@@ -573,6 +602,7 @@ void reconcile_on_tell(struct reconcile *repair, struct turn *turn, uint32_t pee
         return;
     }
     s->bytes += size;
+    s->their_epoch = s->is_heard ? s->their_epoch : m->session.epoch;
     s->is_heard = true;
     a->due = turn->now + (s->is_connected ? PATIENCE_FRAME_US : PATIENCE_PACKET_US);
     uint64_t work = s->tally.work, moved = s->tally.moved_out;

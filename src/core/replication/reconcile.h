@@ -13,11 +13,21 @@
 
 struct session;
 
+/* What a finished comparison has shown. Constant overwrites keep the roots apart, and this is then the only evidence of equality. */
+struct repair_outcome {
+    uint32_t peer;
+    uint32_t epoch;    /* of the older of the two trees */
+    uint32_t equal_to; /* neither side lacked an entry up to this epoch, except for keys that are being overwritten; 0 = unknown */
+    bool is_skewed;    /* the trees' epochs were too far apart for right clocks */
+};
+
 struct reconcile {
     struct exchange *exchange;
     struct replica *replica;
     struct peers *peers;
     struct intake *intake;
+    void (*on_compared)(void *context, struct turn *turn, const struct repair_outcome *outcome);
+    void *context;
     struct session *sessions; /* repairs that we began */
     uint32_t session_count, session_number, sequence;
     uint64_t deferred_at; /* when we first passed over another site's offer to fill us; 0 = never */

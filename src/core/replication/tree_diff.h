@@ -22,9 +22,12 @@ struct compare_tally {
     uint64_t moved_out; /* entries told */
     uint64_t newer;     /* keys that are newer on one side already */
     uint64_t work;      /* nodes and entries looked at */
+    uint32_t equal_to;  /* no entry up to this epoch has turned out to be missing on either side */
     uint8_t level;      /* the deepest that either side has described, in bits of the hash */
 };
 
+/* Lowers tally->equal_to, because one side lacked the version with this timestamp. */
+void tree_diff_note_missing(const struct merkle *tree, uint64_t hlc, struct compare_tally *tally);
 /* Continues at this node: what we have of it. */
 void tree_diff_descend(struct talk *out, uint32_t salt, uint8_t level, uint32_t index, struct compare_tally *tally);
 /* All of a message but its ENTRIES and RANGE. */
