@@ -7,11 +7,13 @@
 #include "core/hubs/hub_parts.h"
 
 #include "core/base/virtual_address.h"
+#include "core/lifecycle/rounds.h"
 #include "core/streams/answers.h"
 #include "core/streams/cluster_check.h"
 #include "core/streams/conversations.h"
 
 #define REUNION_CHECK_US 5000000u
+#define REJOIN_BEATS 8 /* a member that needs a hub joins again after so long without a line */
 
 /* The first check waits for a beat, because gossip about a newcomer may still be under way. */
 void reunion_on_attach(struct caller *caller, const struct turn *turn, struct hearsay_bytes name)
@@ -89,9 +91,17 @@ static bool is_stranded(const struct hubs *h, const struct member *member)
            !segments_is_apart(h, &member->identity->address);
 }
 
+static bool lacks_hub(const struct hubs *h, const struct turn *turn)
+{
+    const struct identity *hub = h->uplinks[0].hub;
+    bool needs_hub = address_is_virtual(&h->address) || (hub != NULL && segments_is_apart(h, &hub->address));
+    return needs_hub && turn->now - h->worked_at >= REJOIN_BEATS * uplinks_beat_us(turn);
+}
+
 /* A suspect in a hub's own segment that has no line may have missed the hub's move. It cannot be invited, so the hub visits it. */
 void reunion_on_tick(struct hubs *h, struct turn *turn)
 {
+    rounds_note_hub(h->streams->rounds, turn, lacks_hub(h, turn));
     if (!h->is_hub || !h->is_anybody_apart || turn->now < h->visit_at) {
         return;
     }
@@ -127,11 +137,44 @@ void reunion_trust_seed(struct hubs *h, const struct turn *turn, uint32_t stream
     }
 }
 
-/* A seed that accepts such a member's connection may be a hub that has moved to an address which we list for somebody else. */
-void reunion_note_seed(struct hubs *h, const struct turn *turn, uint32_t stream)
+void reunion_note_answer(struct hubs *h, const struct turn *turn, uint32_t stream)
 {
-    const struct conversation *c = has_lost_hubs(h, turn) ? conversation_find(h->streams, stream) : NULL;
-    if (c != NULL && c->ticket != 0 && segments_is_apart(h, &c->address) && !address_is_virtual(&c->address)) {
-        h->unreached = address_normal(&c->address);
+    const struct conversation *c = conversation_find(h->streams, stream);
+    if (c == NULL || c->ticket == 0 || id_map_find(&h->by_stream, stream) != NULL) {
+        return;
     }
+
+    struct station *place = h->seeds;
+    for (struct station *seed = h->seeds; seed < h->seeds + HUBS_SEEDS && !address_same_place(&place->address, &c->address); seed++) {
+        place = seed->heard_at < place->heard_at || address_same_place(&seed->address, &c->address) ? seed : place;
+    }
+    *place = (struct station){.address = c->address, .heard_at = turn->now};
+}
+
+static bool is_advertised_by_hub(const struct hubs *h, const struct hearsay_address *address)
+{
+    for (const struct uplink *u = h->uplinks; u < h->uplinks + HUBS_MAX && u->hub != NULL; u++) {
+        if (address_same_place(&u->hub->address, address)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A hub's advertised address may be outdated, or of a family that this host lacks. The hello names the hub, so no other node accepts it. */
+const struct hearsay_address *reunion_choose_seed(const struct hubs *h, struct turn *turn, const struct uplink *u)
+{
+    if (u->failures < 2 || !has_lost_hubs(h, turn)) {
+        return NULL;
+    }
+
+    const struct hearsay_address *chosen = NULL;
+    uint32_t candidates = 1; /* the advertised address is one of them */
+    for (const struct station *seed = h->seeds; seed < h->seeds + HUBS_SEEDS && seed->address.size > 0; seed++) {
+        bool is_news = seed->heard_at > h->worked_at || !is_advertised_by_hub(h, &seed->address);
+        if (is_news && rng_below(turn->rng, ++candidates) == 0) {
+            chosen = &seed->address;
+        }
+    }
+    return chosen;
 }

@@ -34,7 +34,7 @@ static bool counts_for_hubs(const struct hearsay_member *m)
 
 static struct hub_census take_hub_census(const struct hearsay_node *node, const struct hearsay_member *self)
 {
-    struct hub_census census = {0};
+    struct hub_census census = {.are_hubs_needed = address_is_virtual(&self->address)};
     struct hearsay_member m;
     for (size_t position = 0; hearsay_next_member(node, &position, &m);) {
         if (m.is_self) {
@@ -46,7 +46,7 @@ static struct hub_census take_hub_census(const struct hearsay_node *node, const 
             census.hub_address = m.address;
         }
         bool is_apart = address_is_virtual(&m.address) || !bytes_equal(hub_view_segment(&m), hub_view_segment(self));
-        census.are_hubs_needed |= address_is_virtual(&self->address) || (is_apart && (counts_for_hubs(&m) || m.status == HEARSAY_FAILED));
+        census.are_hubs_needed |= is_apart && (counts_for_hubs(&m) || m.status == HEARSAY_FAILED);
     }
     return census;
 }
