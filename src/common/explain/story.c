@@ -146,6 +146,11 @@ static void say_failed(struct line *line, const struct story_record *r)
         say_own_state(line, r);
         return;
     }
+    if (is(r->reason, "host-unreachable")) {
+        line_say(line, "failed: its host answered neither pings nor TCP connections, so unreachable_ms ended the suspicion early");
+        say_own_state(line, r);
+        return;
+    }
     if (is(r->reason, "push-pull") && r->accuser[0] == 0) {
         line_say(line, "failed: learned by state sync");
     } else if (is(r->reason, "declared-dead")) {

@@ -14,6 +14,7 @@ bool verdict_is_death(enum suspicion_kind kind, enum connectivity connectivity, 
     static const uint8_t probes_needed[][CONNECTIVITY_IN_DOUBT + 1] = {
         /* connected, healing, in doubt */
         [SUSPICION_ACCUSED] = {1, 6, VERDICT_NEVER},
+        [SUSPICION_UNREACHABLE] = {1, 6, VERDICT_NEVER},
         [SUSPICION_DECLARED] = {1, 6, VERDICT_NEVER},
         [SUSPICION_MOVED] = {1, 1, 1},
         [SUSPICION_LEAVING] = {0, 0, 0},
