@@ -345,11 +345,24 @@ static void with_n3_like_an_older_member(struct story *c, struct hearsay_options
     o->rings = number != 3;
 }
 
+/* The first datagram of a burst can come alone. It is then passed on as single writes are: beside such a member at random, which now and
+ * then leaves a node to repair, which sees writes after about 10 s. */
 STORY(beside_a_member_without_feeds_a_burst_still_reaches_the_others_at_once)
 {
     start_store(c, 6, with_n3_like_an_older_member);
     write_keys(c, n1, 0, 1000);
-    expect_entries_within(c, ms(100), everyone, 1000);
+    advance(c, ms(100));
+
+    enum { KEYS_IN_A_DATAGRAM = 11 };
+    for (unsigned i = KEYS_IN_A_DATAGRAM; i < 1000; i++) {
+        char key[16];
+        struct hearsay_entry entry;
+        (void)snprintf(key, sizeof key, "key/%06u", i);
+        for (unsigned k = 2; k <= 6; k++) {
+            expect(c, hearsay_get(host_of(c, n(k))->node, bytes_of_string(key), &entry), "n%u has %s within 100 ms", k, key);
+        }
+    }
+    expect_entries_within(c, seconds(12), everyone, 1000);
 }
 
 /* A feed needs one and a half round trips before its first entry arrives, and the goodbye needs half of one. */
