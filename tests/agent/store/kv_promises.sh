@@ -150,6 +150,20 @@ has kept 1 || fail "the other key stays"
 kill -INT $pid
 within "an agent that leaves is not ready" answers 503 leaving /readyz
 
+# ---- a stored sample in which only a lasting note is left of "gone", a year later ----
+mkdir "$work/d10" "$work/d11"
+cat "$(dirname "$0")/../samples/store-2-lasting.db" >"$work/d10/store.db"
+cat "$(dirname "$0")/../samples/store-2-before-notes.db" >"$work/d11/store.db"
+AGENT="$faked FAKETIME=$(printf %+d $((1830000000 - $(date +%s)))) $HEARSAY agent"
+serves 10
+has kept 1 || fail "the sample has its key"
+serves 11
+AGENT="$HEARSAY agent"
+has gone old || fail "the older copy has the key"
+act "join" "$HEARSAY" join --rpc-addr "$net.11:7373" "$net.10"
+within "the lasting note deletes the key" answers 404 'no such key' /v1/kv/gone
+has kept 1 || fail "the other key stays"
+
 # ---- starts on a full disk: the first one, after a crash, and without a free inode ----
 mkdir "$work/d4"
 mount -t tmpfs -o size=2m,nr_inodes=30 none "$work/d4" 2>/dev/null || exit 0
