@@ -5,9 +5,9 @@ A client writes, deletes and sends events all the time, at any host that runs. S
 runs. While it is down, a file and a large value change, and a key that it holds expires. An empty host of the other version joins last.
 """
 import random
-import threading
 from pathlib import Path
 
+from load import Load
 from scene import BUILD, LAST_RELEASE, Agent, cluster, exit_code, expect, lines_of, need, play, soon, timed, with_data
 
 LARGE_SIZES = {"n1": 15_000, "n2": 70_000, "n3": 300_000, "n4": 1 << 20}
@@ -18,45 +18,6 @@ OUTLIVED = "n2"  # its handler ends only under the next agent, which makes the s
 def flags(name):
     job = f"read -r job; echo begins $job >>{name}.jobs; until [ -e {name}.$job ]; do sleep 0.2; done; echo ends $job >>{name}.jobs"
     return (*with_data(name), "--event-handler", f"user:job-{name}={job}", "--set", "tombstone_grace_ms=1000")
-
-
-class Load:
-    def __init__(self, agents):
-        self.running, self.values, self.failures = list(agents), {}, []
-        self.events = {agent.name: [] for agent in agents}
-        self.turn, self.is_over = threading.Lock(), threading.Event()
-        self.thread = threading.Thread(target=self.run, daemon=True)
-        self.thread.start()
-
-    def step(self, chance, number):
-        agent, key = chance.choice(self.running), f"app/{chance.randrange(40)}"
-        if number % 5 == 0:
-            agent.run("kv", "delete", key)
-            self.values.pop(key, None)
-        elif number % 7 == 0:
-            agent.run("kv", "put", "--ttl", "1s", key, "soon gone")
-            self.values.pop(key, None)
-        else:
-            value = f"{number}." * chance.choice([1, 1, 1000, 5000])
-            agent.run("kv", "put", key, value)
-            self.values[key] = value
-
-        agent.run("event", "--coalesce=false", f"{agent.name}-{number}")
-        self.events[agent.name].append(f"{agent.name}-{number}")
-
-    def run(self):
-        chance, number = random.Random(1), 0
-        while not self.is_over.wait(0.05):
-            number += 1
-            with self.turn:
-                try:
-                    self.step(chance, number)
-                except Exception as error:
-                    self.failures.append(str(error))
-
-    def events_at(self, agent):
-        handled = lines_of(f"{agent.name}.events")
-        return {sender: [event for event in handled if event.startswith(f"{sender}-")] for sender in self.events}
 
 
 def stop_amid_job(agent, job):
@@ -135,14 +96,13 @@ def roll(agents, build, load, services):
 
 def user():
     agents = cluster(HOSTS, flags, LAST_RELEASE)
-    load = Load(agents)
+    load = Load(agents, {})
     need("the load has begun", lambda: len(load.values) >= 20)
 
     roll(agents, BUILD, load, ["upgrade"])
     roll(agents, LAST_RELEASE, load, ["upgrade", "rollback"])
 
-    load.is_over.set()
-    load.thread.join()
+    load.stop()
     expect("status is 0 in the end", soon(lambda: agents[0].code("status") == 0))
 
 
