@@ -11,6 +11,8 @@
 #include "cli/roster.h"
 #include "core/base/virtual_address.h"
 
+#include <hearsay/hearsay.h>
+
 #include <stdio.h>
 #include <string.h>
 
