@@ -35,6 +35,9 @@ class Check:
     failures: int = 0
     spent_s: float = 0
 
+    def takes_longer_than(self, seconds: float) -> bool:
+        return self.finished > 0 and self.spent_s * self.batch / self.finished > seconds
+
 
 def all_checks() -> list[Check]:
     stories = [Check('story ' + path.name[len('story_'):-len('_test')], f'{path.relative_to(BUILD)} --seed {{first}}', 1, 1)
@@ -92,9 +95,9 @@ class Soak:
         self.checks, self.seed = checks, seed
         self.replays: list[str] = []
 
-    def draw(self) -> Batch:
-        """Each check runs once. After that, the next one is the check that is furthest behind its share of the time."""
-        check = min(self.checks, key=lambda c: (c.drawn > 0, c.drawn - c.finished > 0, c.spent_s / c.share))
+    def draw(self, left_s: float) -> Batch:
+        """Each check runs once. Then, of the idle checks that fit into the time left, the one furthest behind its share comes next."""
+        check = min(self.checks, key=lambda c: (c.drawn > 0, c.takes_longer_than(left_s), c.drawn > c.finished, c.spent_s / c.share))
         check.drawn += check.batch
         return Batch(check, self.seed + check.drawn - check.batch)
 
@@ -120,11 +123,12 @@ class Soak:
 
     def run(self, minutes: float, jobs: int) -> None:
         began = shown = time.monotonic()
+        until = began + 60 * minutes
         with ThreadPoolExecutor(jobs) as pool:
             running: dict[Future[None], Batch] = {}
             while True:
-                while len(running) < jobs and (time.monotonic() < began + 60 * minutes or any(c.drawn == 0 for c in self.checks)):
-                    batch = self.draw()
+                while len(running) < jobs and (time.monotonic() < until or any(c.drawn == 0 for c in self.checks)):
+                    batch = self.draw(until - time.monotonic())
                     running[pool.submit(batch.run)] = batch
                 if not running:
                     return
