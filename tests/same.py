@@ -66,6 +66,7 @@ def of_incidents(build: Path) -> Digests:
 
 
 def measure(build: Path) -> Digests:
+    subprocess.check_output(['ninja', '-C', build, 'build.ninja'])  # the list of stories may have changed
     targets = subprocess.check_output(['ninja', '-C', build, '-t', 'targets', 'all'], text=True)
     stories = re.findall(r'^(tests/\w+/story_\w+_test): ', targets, re.MULTILINE)
     made = subprocess.run(['ninja', '-C', build, 'hearsay', 'tests/sim/digests', 'tests/sim/stored', 'tests/sim/incidents_test', *stories],
