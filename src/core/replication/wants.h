@@ -39,6 +39,28 @@ struct want {
     uint32_t asked_bytes;
 };
 
+/* The line is our stream to a source. From SOURCE_LINE_NEW on it is connected, and it may close in any state. */
+enum source_line {
+    SOURCE_LINE_CLOSED,
+    SOURCE_LINE_DIALLING,
+    SOURCE_LINE_NEW,    /* it has brought nothing yet */
+    SOURCE_LINE_ACTIVE, /* it has brought a value or an event */
+    SOURCE_LINE_IDLE,   /* it stays open without questions; the next one makes it active again */
+};
+
+/* The next three outlast a line, and are independent of each other. */
+enum source_feed {
+    SOURCE_FEED_WHOLE,
+    SOURCE_FEED_WITHHOLDING, /* it has only offered a medium value of another writer, so we may borrow it */
+};
+
+enum source_pause { SOURCE_PAUSE_ALL, SOURCE_PAUSE_REPAIR }; /* which queues wait for retry_at */
+
+enum source_record {
+    SOURCE_PROMPT,
+    SOURCE_STALLED, /* no other line is given up in its favour */
+};
+
 struct want_source {
     struct want_source *next;
     uint32_t slot, offers;
@@ -49,10 +71,10 @@ struct want_source {
     uint32_t stream; /* 0 = none */
     uint32_t feed;   /* its feed to us, or 0. It serves as the line if we have no connection by borrow_at. */
     uint64_t borrow_at;
-    bool is_connected, is_idle, has_answered;
-    bool withholds;           /* it has offered a medium value of another writer */
-    bool has_stalled;         /* no other line is given up in its favour */
-    bool refuses_only_repair; /* so retry_at does not hold for the other queues */
+    enum source_line line;
+    enum source_feed feed_state;
+    enum source_pause pause;
+    enum source_record record;
     uint32_t window, event_bytes, refusals;
     uint64_t dialled_at, heard_at, retry_at, round_trip_us;
 };
