@@ -23,6 +23,7 @@ struct site {
 struct site_route {
     uint32_t latency_us, jitter_us; /* one way */
     double loss;
+    uint32_t bytes_per_second; /* that all hosts share, with headers; 0 = no cap. It replaces the caps of their own links */
 };
 
 struct sites {
