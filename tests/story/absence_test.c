@@ -15,12 +15,13 @@
 
 static void (*tell_story)(void *context, struct host *host, const struct hearsay_event *event);
 static unsigned untold_leaves;
+static struct hearsay_address seed_addresses[2];
 
-/* Seed number k is the host n(k + 1). */
+/* Seed number k is the first address of the host n(k + 1). */
 static void resolve_seeds(void *context, struct host *host, const struct hearsay_event *event)
 {
     if (event->type == HEARSAY_RESOLVE_SEED) {
-        struct hearsay_target target = {.address = world_address(host->world->hosts[event->number]->place)};
+        struct hearsay_target target = {.address = seed_addresses[event->number]};
         bool is_own = event->number == host->number;
         struct hearsay_resolved_seed seed = {event->ticket, (uint32_t)event->number, &target, !is_own, .has_own = is_own};
         hearsay_seed_resolved(host->node, host_now(host), &seed);
@@ -44,6 +45,9 @@ static void begin(struct story *c, unsigned count, unsigned seeds, uint32_t inte
     tell_story = story_world(c)->options.on_event;
     story_world(c)->options.on_event = resolve_seeds;
     start_apart_with(c, count, forgetful);
+    for (unsigned i = 0; i < seeds; i++) {
+        seed_addresses[i] = world_address(host_of(c, n(i + 1))->place);
+    }
 
     for (unsigned i = 1; i <= count; i++) {
         struct host *host = host_of(c, n(i));
@@ -133,7 +137,49 @@ STORY(a_seed_that_has_left_is_not_lost)
     expect(c, stats_of(c, n5).isolated_ms == 0 && !warns_of_seed(c, n5) && !warns_of_seed(c, n3), "nobody misses it");
 }
 
+STORY(a_lone_node_joins_the_replacement_of_its_lost_seed)
+{
+    begin(c, 2, 1, 5000);
+    start_apart(c, 1);
+    crash(c, n1 | n3);
+    advance(c, LONG_AWAY);
+
+    restart_at_address_of(c, n3, n1);
+    expect_agree_within(c, seconds(30), n2 | n3);
+}
+
+STORY(a_stranded_node_refuses_the_cluster_at_the_address_of_a_seed_that_has_left)
+{
+    begin(c, 3, 2, 0);
+    start_apart(c, 2);
+    leave(c, n1);
+    advance(c, seconds(10));
+    crash(c, n1 | n4);
+    restart_at_address_of(c, n4, n1);
+    join(c, n5, n4);
+    advance(c, LONG_AWAY);
+
+    crash(c, n2);
+    expect_never_sees_for(c, LONG_AWAY, n3, n4 | n5, ALIVE);
+}
+
 /* ---- suspensions ---- */
+
+static void reaping_at_once(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    (void)c, (void)number;
+    o->reconnect_timeout_ms = 0;
+}
+
+STORY(a_brief_pause_keeps_the_members_however_soon_they_are_reaped)
+{
+    start_with(c, 3, reaping_at_once);
+    freeze(c, n3);
+    advance(c, seconds(3));
+    thaw(c, n3);
+    advance(c, seconds(5));
+    expect(c, times_told(c, n3, HEARSAY_MEMBER_JOIN, n1) == 1, "its program hears of no second join");
+}
 
 STORY(a_waking_host_revives_nobody_and_learns_who_is_gone)
 {

@@ -16,6 +16,8 @@ void lost_seeds_on_leave(struct rounds *r, struct hearsay_bytes name);
 
 /* Returns the lost member behind this address, or NULL. */
 const struct identity *lost_seeds_at(const struct rounds *r, const struct hearsay_address *address);
+/* Returns the name of any lost seed, or NULL. */
+const char *lost_seeds_some_name(const struct rounds *r);
 bool lost_seeds_in(const struct rounds *r, const struct seed_list *list);
 bool lost_seeds_any(const struct rounds *r);
 /* Returns the next lost seed that is worth a warning, or NULL. *position starts at 0. */
