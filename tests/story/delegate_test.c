@@ -140,6 +140,21 @@ STORY(a_busy_cluster_delivers_a_repeated_broadcast)
     expect_each_once(c, MESSAGES);
 }
 
+static void without_compression(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    plain(c, o, number);
+    o->compression = 0;
+}
+
+STORY(a_burst_arrives_once_over_slow_links)
+{
+    story_world(c)->options.link.bytes_per_second = 32000;
+    begin(c, 5, without_compression);
+    send_numbers(c, n1, 0, 600, 800);
+    expect_silence_after(c, seconds(240));
+    expect_each_once(c, 600);
+}
+
 static void with_short_queue(struct story *c, struct hearsay_options *o, unsigned number)
 {
     plain(c, o, number);
