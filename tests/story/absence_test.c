@@ -219,6 +219,20 @@ STORY(a_cluster_that_was_suspended_as_a_whole_meets_again)
     expect_never_told(c, everyone, HEARSAY_MEMBER_FAILED, nobody);
 }
 
+STORY(a_site_that_wakes_without_its_uplink_warns)
+{
+    begin(c, 5, 1, 5000);
+    partition(c, n1 | n2 | n3, n4 | n5);
+    wake_after_a_week(c, n4);
+    wake_after_a_week(c, n5);
+    advance(c, LONG_AWAY);
+    expect(c, warns_of_seed(c, n4) && warns_of_seed(c, n5), "it misses its seed");
+
+    mend(c);
+    expect_converged_within(c, seconds(30));
+    expect(c, !warns_of_seed(c, n4), "the warning ends");
+}
+
 STORY(a_waking_sender_passes_on_only_what_had_reached_nobody)
 {
     begin(c, 3, 1, 5000);
