@@ -75,10 +75,10 @@ static void clear_offer(struct want_offer *offer)
     offer->source = NULL;
 }
 
-static void clear_offers_up_to(struct want *want, uint64_t hlc)
+static void clear_offers_up_to(struct want *want, uint64_t hlc, const struct want_offer *spared)
 {
     for (struct want_offer *offer = want->offers; offer < want->offers + WANT_OFFERS; offer++) {
-        if (offer->source != NULL && offer != want->asked && offer->hlc <= hlc) {
+        if (offer->source != NULL && offer != spared && offer->hlc <= hlc) {
             clear_offer(offer);
         }
     }
@@ -107,7 +107,7 @@ void wants_drop_offer(struct wants *wants, const struct hearsay_allocator *memor
 
 void wants_drop_up_to(struct wants *wants, const struct hearsay_allocator *memory, struct want *want, uint64_t hlc)
 {
-    clear_offers_up_to(want, hlc);
+    clear_offers_up_to(want, hlc, want->asked);
     free_if_unoffered(wants, memory, want);
 }
 
@@ -217,6 +217,19 @@ static struct want_offer *offer_of_source(struct want *want, const struct want_s
     return NULL;
 }
 
+/* A newer version must not cancel this offer. Otherwise a key that changes within each round trip would never be asked for. */
+static const struct want_offer *first_dialled_offer(const struct want *want)
+{
+    const struct want_offer *first = NULL;
+    for (const struct want_offer *offer = want->offers; offer < want->offers + WANT_OFFERS; offer++) {
+        bool is_dialled = offer->source != NULL && offer->source->line == SOURCE_LINE_DIALLING;
+        if (is_dialled && (first == NULL || offer->source->dialled_at < first->source->dialled_at)) {
+            first = offer;
+        }
+    }
+    return first;
+}
+
 bool wants_add(struct wants *wants, const struct hearsay_allocator *memory, uint32_t slot, const struct wanted *what)
 {
     struct want_source *source = enter_source(wants, memory, slot);
@@ -232,7 +245,7 @@ bool wants_add(struct wants *wants, const struct hearsay_allocator *memory, uint
         offer->hlc = what->hlc;
     }
     if (what->hlc > before.hlc) {
-        clear_offers_up_to(want, before.hlc);
+        clear_offers_up_to(want, before.hlc, want->asked != NULL ? want->asked : first_dialled_offer(want));
         want->what = *what;
     }
 
