@@ -20,6 +20,8 @@
 #define PATIENCE_PACKET_US 250000u
 #define PATIENCE_FRAME_US 10000000u
 #define PAUSE_US 300000u      /* between two sessions with one peer */
+#define SKEWED_BYTES_PER_MS 8 /* for all peers with other clocks together … */
+#define SKEWED_PAUSE_MAX_MS 30000 /* … unless the pause would be longer than this */
 #define PARTS_MAX 64
 #define PARTS_UNKNOWN 0xffffu
 #define FILL_RATIO 8          /* who has so many times less asks for ranges */
@@ -134,6 +136,19 @@ static void report(const struct session *s, struct turn *turn, const char *text)
     }
 }
 
+static bool is_skewed(const struct session *s, const struct turn *turn)
+{
+    uint32_t apart = s->epoch > s->their_epoch ? s->epoch - s->their_epoch : s->their_epoch - s->epoch;
+    return s->is_heard && apart > turn->options->store_drift_max_ms / MERKLE_EPOCH_MS;
+}
+
+/* Clocks that are far apart disagree on what has expired or is purged, so each repair may find the same differences again. */
+static uint64_t pause_after(const struct session *s, const struct turn *turn)
+{
+    uint64_t ms = is_skewed(s, turn) && !s->is_filling ? s->bytes * turn->population / SKEWED_BYTES_PER_MS : 0;
+    return PAUSE_US + turn_ms(ms < SKEWED_PAUSE_MAX_MS ? (uint32_t)ms : SKEWED_PAUSE_MAX_MS);
+}
+
 /* Over. text NULL: everything that was asked was answered. */
 static void finish(struct session *s, struct turn *turn, const char *text)
 {
@@ -147,7 +162,7 @@ static void finish(struct session *s, struct turn *turn, const char *text)
     if (repair->session_count == 0) {
         replica_hold(repair->replica, turn, 0);
     }
-    peers_pause(repair->peers, s->peer, turn->now + PAUSE_US);
+    peers_pause(repair->peers, s->peer, turn->now + pause_after(s, turn));
     turn->counters->repairs_broken += text != NULL;
     turn->counters->repairs_needless += text == NULL && s->is_heard && s->ticket == 0 && s->tally.asked + s->moved_in + s->tally.moved_out == 0;
     turn->counters->repair_newer += s->tally.newer;
@@ -303,11 +318,11 @@ static void tell_outcome(const struct session *s, struct turn *turn)
         return;
     }
 
-    uint32_t older = s->epoch < s->their_epoch ? s->epoch : s->their_epoch, newer = s->epoch + s->their_epoch - older;
+    uint32_t older = s->epoch < s->their_epoch ? s->epoch : s->their_epoch;
     struct repair_outcome outcome = {.peer = s->peer,
                                      .epoch = older,
                                      .equal_to = s->tally.equal_to < older ? s->tally.equal_to : older,
-                                     .is_skewed = newer - older > turn->options->store_drift_max_ms / MERKLE_EPOCH_MS};
+                                     .is_skewed = is_skewed(s, turn)};
     s->repair->on_compared(s->repair->context, turn, &outcome);
 }
 
