@@ -66,6 +66,34 @@ STORY(eager_copies_stop_at_their_rate)
     expect(c, rate < 200 + 60, "eager packets and ticks together stay below 260 a second (it is %.0f)", rate);
 }
 
+static uint32_t bytes_per_second_between_sites(struct story *c)
+{
+    uint64_t before = story_world(c)->wire_bytes[0][1];
+    advance(c, seconds(30));
+    return (uint32_t)((story_world(c)->wire_bytes[0][1] - before) / 30);
+}
+
+/* Sweeps and surveys answer lost pings with more pings, which would keep this link full for ever. */
+STORY(sites_with_a_narrow_link_come_to_rest_after_an_outage)
+{
+    static struct sites sites;
+    sites = (struct sites){.count = 2, .list = {{"a", 0, 10}, {"b", 10, 10}}};
+    start(c, 20);
+    story_world(c)->options.sites = &sites;
+    advance(c, seconds(15));
+    uint32_t idle = bytes_per_second_between_sites(c);
+    sites.routes[0][1].bytes_per_second = sites.routes[1][0].bytes_per_second = 15 * idle;
+
+    partition(c, from_to(1, 10), from_to(11, 20));
+    advance(c, seconds(30));
+    mend(c);
+    advance(c, seconds(90));
+
+    uint32_t rate = bytes_per_second_between_sites(c);
+    expect(c, rate < 2 * idle, "the link carries less than twice %u B/s, not %u", idle, rate);
+    expect_converged_within(c, seconds(1));
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);

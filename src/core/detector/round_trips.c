@@ -9,6 +9,8 @@
 #include "core/detector/detector.h"
 
 #define EXTRA_PINGS_PER_ROUND 8
+#define CONGESTED_MEMBERS 2 /* one slow member may just have paused */
+#define CONGESTED_ROUNDS 20
 #define HORIZON_ROUNDS 64 /* the farthest member is measured this often, since it may have come near */
 
 static uint64_t with_margin(uint32_t round_trip_us)
@@ -121,6 +123,28 @@ void round_trips_on_ack(struct detector *d, struct turn *turn, struct ping *ping
     if (is_sample) {
         note_round_trip(d, turn, ping->slot, (uint32_t)(turn->now - ping->sent_at) + 1);
     }
+}
+
+void round_trips_on_false_alarm(struct detector *d, const struct turn *turn)
+{
+    uint64_t timeout_us = turn_ms(turn->options->probe_timeout_ms);
+    if (d->round_trips.horizon_us <= timeout_us) {
+        return;
+    }
+
+    uint32_t slow = 0;
+    for (uint32_t i = 0; i < d->paths.count && slow < CONGESTED_MEMBERS; i++) {
+        const struct path *path = &d->paths.list[i];
+        slow += longest_us(&path->delay) > timeout_us && members_is_living(d->members, path->slot);
+    }
+    if (slow == CONGESTED_MEMBERS) {
+        d->round_trips.congested_until = turn->now + CONGESTED_ROUNDS * turn_ms(turn->options->probe_interval_ms);
+    }
+}
+
+bool round_trips_are_congested(const struct detector *d, const struct turn *turn)
+{
+    return turn->now < d->round_trips.congested_until;
 }
 
 void round_trips_on_round(struct detector *d, struct turn *turn)

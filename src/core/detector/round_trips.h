@@ -16,10 +16,11 @@ struct detector;
 
 struct round_trips {
     uint32_t rounds;
-    uint32_t extra_pings;    /* in this round */
-    uint32_t horizon_us;     /* 0 = nobody is far */
-    uint32_t remeasured;     /* 1 + the slot of the farthest member, if the last round has pinged it */
-    uint64_t explains_until; /* the horizon has just grown, so until then we put suspicions down to distance */
+    uint32_t extra_pings;     /* in this round */
+    uint32_t horizon_us;      /* 0 = nobody is far */
+    uint32_t remeasured;      /* 1 + the slot of the farthest member, if the last round has pinged it */
+    uint64_t explains_until;  /* the horizon has just grown, so until then we put suspicions down to distance */
+    uint64_t congested_until; /* see round_trips_are_congested */
 };
 
 /* Marks the ping that has just left with this sequence, so that its ack measures the round trip. */
@@ -29,6 +30,11 @@ void round_trips_on_suspicion(struct detector *d, struct turn *turn, uint32_t sl
 /* The target itself has answered this ping, however late. */
 void round_trips_on_ack(struct detector *d, struct turn *turn, struct ping *ping);
 void round_trips_on_round(struct detector *d, struct turn *turn);
+/* A suspect has turned out to be alive. */
+void round_trips_on_false_alarm(struct detector *d, const struct turn *turn);
+/* Has there lately been a false alarm while several members answered later than probe_timeout_ms? A queue is then probably full. Sweeps and
+ * surveys answer lost pings with more pings, and would keep it full, so they pause. */
+bool round_trips_are_congested(const struct detector *d, const struct turn *turn);
 
 /* How long an answer of this member may take, judged by distance alone; 0 if it is near. MEMBERS_NONE: of any member. */
 uint64_t round_trips_far_us(const struct detector *d, const struct turn *turn, uint32_t slot);
