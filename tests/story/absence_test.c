@@ -137,6 +137,21 @@ STORY(a_seed_that_has_left_is_not_lost)
     expect(c, stats_of(c, n5).isolated_ms == 0 && !warns_of_seed(c, n5) && !warns_of_seed(c, n3), "nobody misses it");
 }
 
+STORY(a_host_that_joined_once_follows_the_name_of_its_lost_seed)
+{
+    begin(c, 3, 1, 0);
+    partition(c, n3, n1 | n2);
+    crash(c, n1);
+    restart_at_new_address(c, n1);
+    join(c, n1, n2);
+    seed_addresses[0] = world_address(host_of(c, n1)->place);
+    advance(c, LONG_AWAY);
+    expect(c, warns_of_seed(c, n3), "it misses its seed");
+
+    mend(c);
+    expect_converged_within(c, seconds(40));
+}
+
 STORY(a_lone_node_joins_the_replacement_of_its_lost_seed)
 {
     begin(c, 2, 1, 5000);

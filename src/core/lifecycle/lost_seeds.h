@@ -13,6 +13,8 @@
 void lost_seeds_on_reap(struct rounds *r, const struct turn *turn, const struct identity *member, bool has_left);
 /* A member that we no longer list has left, or was removed with force-leave. */
 void lost_seeds_on_leave(struct rounds *r, struct hearsay_bytes name);
+/* A lost seed stays lost when its name resolves to another address. Call it while `seed` has its former addresses. */
+void lost_seeds_on_resolved(struct rounds *r, const struct turn *turn, const struct seed *seed, const struct hearsay_address *address);
 
 /* Returns the lost member behind this address, or NULL. */
 const struct identity *lost_seeds_at(const struct rounds *r, const struct hearsay_address *address);
