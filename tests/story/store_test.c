@@ -1455,10 +1455,12 @@ STORY(a_write_and_a_delete_beat_what_their_node_held_whatever_most_clocks_show)
         put_until_shown(c, n3, "mode", "old");
         write_until_shown(c, n3, "token", 1, false);
         expect_equal_within(c, seconds(30), 1, 3);
+        partition(c, n1 | n2, n3); /* n1 would refuse to write while it has heard only n3's clock */
         boot_with_clock(c, n1, errors_ms[i]);
         boot_with_clock(c, n2, errors_ms[i]);
         put_until_shown(c, n1, "mode", value);
         write_until_shown(c, n1, "token", 1, true);
+        mend(c);
         join(c, n1, n2);
         join(c, n1, n3);
         advance(c, seconds(20));
@@ -1494,9 +1496,10 @@ STORY(a_newcomer_whose_clock_is_far_behind_does_not_call_its_empty_store_complet
     put_clock_ahead(c, n2, -9 * 3600000);
     join(c, n2, n1);
     for (unsigned i = 0; i < 120; i++) {
-        advance(c, seconds(1));
-        expect(c, completeness(c, n2) != HEARSAY_STORE_COMPLETE, "n2 admits that it lacks the key");
+        advance(c, ms(100));
+        expect(c, completeness(c, n2) != HEARSAY_STORE_COMPLETE || has(c, n2, "motd", "hello"), "n2 admits that it lacks the key");
     }
+    expect(c, has(c, n2, "motd", "hello"), "repair works despite the clock");
     put_clock_ahead(c, n2, 0);
     expect_complete_within(c, seconds(30), n2);
     expect(c, has(c, n2, "motd", "hello"), "n2 has the key");
