@@ -31,7 +31,8 @@ class AgedClock:
     def boot(self, host: int) -> list[str]:
         """Returns the start of a command line that runs with the clocks of a host that has just booted."""
         booted_at_s = self.skipped_s + int(time.monotonic()) - UPTIME_AT_START_S
-        return ["env", f"LD_PRELOAD={self.library}", f"AGED_PAGE={self.file}", f"AGED_HOST={host}", f"AGED_BOOTED_AT_S={booted_at_s}"]
+        return ["env", f"LD_PRELOAD={self.library}", f"AGED_PAGE={self.file}", f"AGED_HOST={host}", f"AGED_BOOTED_AT_S={booted_at_s}",
+                "ASAN_OPTIONS=verify_asan_link_order=0"]
 
     def skip(self, seconds: int, steps: int = 1) -> None:
         """The agents run for a moment after each step, so that the end of one retention can start the next."""
