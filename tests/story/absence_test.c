@@ -248,6 +248,32 @@ STORY(a_site_that_wakes_without_its_uplink_warns)
     expect(c, !warns_of_seed(c, n4), "the warning ends");
 }
 
+STORY(a_host_that_was_cut_off_before_its_suspension_keeps_no_failed_member)
+{
+    begin(c, 4, 1, 0);
+    cut(c, n4, everyone);
+    expect_sees_within(c, seconds(55), n4, except(n4), DEAD);
+    switch_off(c, n3);
+
+    wake_after_a_week(c, n4);
+    expect_sees(c, n4, n3, NONE);
+    mend(c);
+    expect_sees_within(c, seconds(30), n4, n1 | n2, ALIVE);
+}
+
+STORY(force_leave_ends_the_wait_of_a_waking_host)
+{
+    begin(c, 3, 1, 30000);
+    switch_off(c, n1 | n2);
+    wake_after_a_week(c, n3);
+    advance(c, LONG_AWAY);
+    expect(c, hearsay_why_unready(host_of(c, n3)->node) != NULL, "it waits for its seed");
+
+    retire_first_seed(c, n3);
+    advance(c, seconds(15));
+    expect(c, hearsay_why_unready(host_of(c, n3)->node) == NULL, "it is ready");
+}
+
 STORY(a_waking_sender_passes_on_only_what_had_reached_nobody)
 {
     begin(c, 3, 1, 5000);

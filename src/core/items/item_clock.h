@@ -24,6 +24,8 @@ struct item_clock {
 };
 
 void item_clock_set(struct item_clock *c, uint64_t host_now, uint64_t unix_ms);
+/* Forgets the members' clocks, which went on while the host's steady clock stood still. */
+void item_clock_on_resumed(struct item_clock *c);
 /* Notes that a member has sent a message about items. Returns true if the node was alone until now. */
 bool item_clock_meet(struct item_clock *c, uint64_t host_now);
 /* majority_ms is the member's item_clock_majority_ms. */
