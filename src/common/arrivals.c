@@ -5,7 +5,6 @@
 #include "common/arrivals.h"
 
 #include "core/base/bytes.h"
-#include "core/turn/stream_view.h"
 
 uint64_t arrivals_count_refused(const struct hearsay_node *node)
 {
@@ -59,7 +58,7 @@ bool arrivals_note_visitor(struct own_address *own, struct hearsay_node *node, c
                            struct hearsay_bytes bytes)
 {
     if (path->way != BY_ACCEPTED_STREAM || !own_address_awaits_visitor(own, &path->local) || is_from_self(path, 0) ||
-        arrivals_has_company(node) || !views_completes_join(node, stream, bytes)) {
+        arrivals_has_company(node) || !hearsay_completes_join(node, stream, bytes)) {
         return false;
     }
 

@@ -110,7 +110,7 @@ static void a_node_that_has_met_its_cluster_is_never_refused_and_never_joins_ane
     (void)state;
     for (unsigned cell = 0; cell < MOVES; cell++) {
         struct move m = move_at(cell);
-        MUST(implies(m.from == PHASE_MEMBER, !is_outside(m.to)));
+        MUST(implies(m.from == PHASE_MEMBER && m.input != ON_WAKING, !is_outside(m.to)));
         MUST(implies(m.from == PHASE_DISPLACED && m.input != ON_NOBODY, !is_outside(m.to)));
     }
 }

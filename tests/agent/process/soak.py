@@ -69,7 +69,7 @@ class Permanent(Agent):
         before, self.cpu = self.cpu, (sum(map(int, (process / "stat").read_text().split()[13:15])) * 10.0, time.monotonic())
         state = self.get("/v1/status")
         files = {entry.name: entry.stat().st_size for entry in os.scandir(self.home / "data") if not entry.name.endswith((".new", ".compact"))}
-        items = [name for _, _, names in os.walk(self.home / "items") for name in names if name not in ("remembered", "cluster", "seeds")]
+        items = [name for _, _, names in os.walk(self.home / "items") for name in names if name not in ("remembered", "created", "cluster", "seeds")]
         return {"memory": int(status["RssAnon"].split()[0]) << 10, "cpu ms/s": (self.cpu[0] - before[0]) / (self.cpu[1] - before[1]),
                 "descriptors": len(os.listdir(process / "fd")), "threads": int(status["Threads"]), "members": state["members"]["all"],
                 "peers": len(self.get("/v1/store")["peers"]), "entries": state["store"]["entries"], "tombstones": state["store"]["tombstones"],
