@@ -45,5 +45,7 @@ void pipe_open_end(struct pipe *pipe, uint8_t side, struct host *host, uint32_t 
 void pipe_name_end(struct pipe_end *end, uint32_t stream);
 void pipe_close_end(struct world *world, struct pipe *pipe, uint8_t side);
 void pipe_drop_segments(struct world *world, struct pipe *pipe, uint8_t side);
+/* Moves as much of the backlog into the socket as fits. */
+void pipe_fill_socket(struct pipe_end *end);
 
 #endif
