@@ -243,3 +243,15 @@ size_t invariants_circuit_bytes(const struct hearsay_node *node)
 {
     return node->hubs.unconfirmed;
 }
+
+bool invariants_has_sent_final_probe(const struct hearsay_node *node, const char *name)
+{
+    const struct membership *b = &node->membership;
+    for (const struct suspicion *s = b->suspicions.first; s != NULL; s = s->next) {
+        if (s->pinged_at == node->turn.now &&
+            bytes_equal(pool_name(members_read(&b->members, s->timer.number)->identity), bytes_of_string(name))) {
+            return true;
+        }
+    }
+    return false;
+}

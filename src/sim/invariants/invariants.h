@@ -6,6 +6,7 @@
 #ifndef HEARSAY_SIM_INVARIANTS_H
 #define HEARSAY_SIM_INVARIANTS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct hearsay_node;
@@ -14,5 +15,7 @@ struct hearsay_node;
 const char *invariants_broken(const struct hearsay_node *node);
 /* The bytes of streams through hubs that the other ends have not confirmed. */
 size_t invariants_circuit_bytes(const struct hearsay_node *node);
+/* Has the node sent this member a final probe in its last turn? */
+bool invariants_has_sent_final_probe(const struct hearsay_node *node, const char *name);
 
 #endif

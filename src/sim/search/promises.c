@@ -8,10 +8,12 @@
 #include <inttypes.h>
 
 #define PROMISE_ROW(id, text) text,
-#define EXEMPTION_ROW(id, promise, reason) {#id, reason, PROMISE_##promise},
+#define CONDITION(text) "Condition: " text
+#define UNNOTICED(text) "No user notices: " text
+#define EXEMPTION_ROW(id, promise, basis, reason) {#id, basis, reason, PROMISE_##promise},
 
 static const struct {
-    const char *name, *reason;
+    const char *name, *basis, *reason;
     enum promise promise;
 } exemptions[] = {EXEMPTIONS(EXEMPTION_ROW)};
 
@@ -43,7 +45,7 @@ void tally_print(const struct tally *tally, FILE *out)
             for (const char *at = exemptions[i].name; *at != '\0'; at++) {
                 fputc(*at == '_' ? '-' : tolower((unsigned char)*at), out);
             }
-            fprintf(out, ": %s\n", exemptions[i].reason);
+            fprintf(out, ": %s. %s.\n", exemptions[i].reason, exemptions[i].basis);
         }
     }
 }
