@@ -8,6 +8,7 @@
 #include <math.h>
 #include <string.h>
 
+#define SEARCH_FORGET_MS 60000U
 #define SEARCH_HEADROOM 20
 #define SEARCH_COPIES_BYTES (16U << 20) /* of one value on all nodes, so that large clusters stay cheap */
 #define SEARCH_COPIES_EXPIRED 50000U    /* the same for expired keys */
@@ -153,6 +154,24 @@ static void draw_load(uint64_t seed, const struct search_options *options, struc
     }
 }
 
+/* One run in six forgets failed members so soon that a partition outlasts them. The sides must then meet through their seeds. */
+static void draw_long_partition(uint64_t seed, struct search_draft *draft)
+{
+    struct rng rng;
+    rng_init(&rng, seed ^ 0x72656170U);
+    if (rng_below(&rng, 6) != 0 || draft->fault_count == SEARCH_FAULTS_MAX) {
+        return;
+    }
+
+    struct fault partition = {.kind = FAULT_PARTITION, .link = draft->cluster.world.link, .for_us = draft->fault_span_us * 3 / 4};
+    partition.at_us = rng_below(&rng, draft->fault_span_us / 4);
+    partition.who.share = 0.1 + rng_unit(&rng) * 0.4;
+    partition.who.salt = rng_next(&rng) | 1;
+    draft->faults[draft->fault_count++] = partition;
+
+    draft->cluster.node.reconnect_timeout_ms = (uint32_t)fmin(SEARCH_FORGET_MS, (double)partition.for_us / 2000);
+}
+
 void search_draw(uint64_t seed, const struct search_options *options, struct search_draft *draft)
 {
     struct rng rng;
@@ -189,6 +208,7 @@ void search_draw(uint64_t seed, const struct search_options *options, struct sea
     draw_deployment(&rng, draft);
     if (!options->has_operators) {
         draw_load(seed, options, draft);
+        draw_long_partition(seed, draft);
     }
     if (options->has_hubs) {
         hub_search_draw(seed, draft);
