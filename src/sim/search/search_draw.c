@@ -172,6 +172,15 @@ static void draw_long_partition(uint64_t seed, struct search_draft *draft)
     draft->cluster.node.reconnect_timeout_ms = (uint32_t)fmin(SEARCH_FORGET_MS, (double)partition.for_us / 2000);
 }
 
+static void draw_fast_detection(uint64_t seed, struct search_draft *draft)
+{
+    struct rng rng;
+    rng_init(&rng, seed ^ 0x66617374U);
+    if (rng_below(&rng, 4) == 0) {
+        draft->cluster.node.unreachable_ms = 300U << rng_below(&rng, 3);
+    }
+}
+
 void search_draw(uint64_t seed, const struct search_options *options, struct search_draft *draft)
 {
     struct rng rng;
@@ -206,6 +215,7 @@ void search_draw(uint64_t seed, const struct search_options *options, struct sea
         draft->faults[draft->fault_count++] = more;
     }
     draw_deployment(&rng, draft);
+    draw_fast_detection(seed, draft);
     if (!options->has_operators) {
         draw_load(seed, options, draft);
         draw_long_partition(seed, draft);
