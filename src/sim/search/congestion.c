@@ -76,6 +76,15 @@ static void start_twin(struct twin *twin, const struct cluster *original, struct
     twin->idle_rate = measure_rate(twin->cluster, IDLE_S);
 }
 
+static bool has_tombstones(const struct cluster *cluster)
+{
+    struct hearsay_store_stats stats = {0};
+    if (cluster->options.node.store) {
+        hearsay_get_store_stats(cluster->seats[0]->host->node, &stats);
+    }
+    return stats.tombstones > 0;
+}
+
 void congestion_expect_idle(struct cluster *cluster, struct checkers *checkers)
 {
     struct twin twin;
@@ -88,7 +97,8 @@ void congestion_expect_idle(struct cluster *cluster, struct checkers *checkers)
         checkers_look(checkers);
     }
 
-    if (checkers_breaks(checkers, PROMISE_IDLE_AGAIN, rate < 2 * twin.idle_rate)) {
+    if (checkers_breaks(checkers, PROMISE_IDLE_AGAIN, rate < 2 * twin.idle_rate) &&
+        !checkers_exempt(checkers, EXEMPT_PURGE_PENDING, rate < 4 * twin.idle_rate && has_tombstones(cluster))) {
         checkers_blame(checkers, "%s: %u s after all agree, they send %" PRIu64 " B/s instead of %" PRIu64,
                        promise_text(PROMISE_IDLE_AGAIN), RECOVERY_S, rate, twin.idle_rate);
     }
