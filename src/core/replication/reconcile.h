@@ -45,7 +45,7 @@ bool reconcile_must_fill(const struct reconcile *repair, const struct store_mess
 /* Must the peer's repair wait for another one? If not, the peer leads from now on. */
 bool reconcile_must_yield(struct reconcile *repair, struct turn *turn, uint32_t peer);
 /* Somebody asks us; stream 0: by datagram. */
-void reconcile_on_ask(struct reconcile *repair, struct turn *turn, uint32_t peer, uint32_t stream, const struct store_message *m);
+void repair_answers_on_ask(struct reconcile *repair, struct turn *turn, uint32_t peer, uint32_t stream, const struct store_message *m);
 /* Somebody answers; size: of the message. */
 void reconcile_on_tell(struct reconcile *repair, struct turn *turn, uint32_t peer, const struct store_message *m, size_t size);
 void reconcile_on_timer(struct reconcile *repair, struct turn *turn, uint32_t number);
