@@ -21,8 +21,8 @@ static void expect_own_events(uint64_t away_ms, size_t count, const char *oldest
     struct event_ledger ledger = {.self = "n1", .own_bytes = 1 << 20, .history_ms = HOUR_MS};
     assert_true(event_ledger_read(&ledger, (struct hearsay_bytes){sample, sample_size}, WRITTEN_MS + away_ms));
 
-    assert_int_equal(ledger.own[0].count, count);
-    assert_string_equal(ledger.own[0].first->record.keep.name, oldest);
+    assert_int_equal(ledger.own[1].count, count);
+    assert_string_equal(ledger.own[1].first->record.keep.name, oldest);
     event_ledger_deinit(&ledger);
 }
 
