@@ -289,6 +289,7 @@ class Mistakes(unittest.TestCase):
             ({"bind": "nowhere:1:2"}, "nowhere"),
             ({"colour": "red"}, 'no option "colour"'),
             ({"probe_interval_ms": "fast"}, "choose 0 to 3600000 ms"),
+            ({"unreachable_ms": 60001}, "choose 0 to 60000 ms"),
             ({"keys": [b"short"]}, "16, 24 or 32 bytes"),
         ):
             with self.assertRaisesRegex(hearsay.Error, message):

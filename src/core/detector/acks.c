@@ -37,7 +37,7 @@ static enum ack_origin on_ack_of_probe(struct arrival *a, uint32_t slot, const s
 
     bool is_dead = slot != MEMBERS_NONE && members_at(d->members, slot)->state == MESSAGE_STATE_DEAD;
     if (!is_dead && slot != MEMBERS_NONE && (ack->abilities & SURVEY_NO_TCP) != 0) {
-        survey_dial(d, a->turn, slot);
+        survey_on_complaint(d, a->turn, slot);
     }
 
     bool was_awaited = probe_on_ack(&d->probe, d, a->turn, ack->sequence, a->from);

@@ -29,6 +29,7 @@ struct path {
         uint8_t silences;         /* bursts in a row without any answer */
         uint8_t loss_percent;
         bool has_tcp_answer, has_relayed_answer, has_tunnelled_answer, needs_tunnel;
+        bool has_complaint; /* the member says that others cannot dial it, and we have not done so since */
     } survey;
     struct episode {
         uint64_t first_at, last_at; /* host time */

@@ -32,8 +32,8 @@ struct surveys {
 
 /* The member lives, although a ping to it was lost. */
 void survey_begin(struct detector *d, struct turn *turn, uint32_t slot);
-/* Checks that a connection to the member works. */
-void survey_dial(struct detector *d, struct turn *turn, uint32_t slot);
+/* The member says that somebody cannot connect to it, so we try too. */
+void survey_on_complaint(struct detector *d, struct turn *turn, uint32_t slot);
 /* The member was pinged at this time and answered over TCP only. */
 void survey_on_tcp_only(struct detector *d, struct turn *turn, uint32_t slot, uint64_t pinged_at);
 /* Any ack came as a datagram. */

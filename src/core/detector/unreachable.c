@@ -14,7 +14,7 @@
 static bool is_near_by_tcp(const struct detector *d, const struct turn *turn, uint32_t slot)
 {
     const struct path *path = paths_find(&d->paths, slot);
-    bool is_blocked = path != NULL && path->survey.state != PATH_FINE && path->survey.state != PATH_LOSSY;
+    bool is_blocked = path != NULL && (path->survey.has_complaint || (path->survey.state != PATH_FINE && path->survey.state != PATH_LOSSY));
     return !is_blocked && round_trips_far_us(d, turn, slot) == 0 && site_map_is_near(&d->membership->sites, d->members, slot) &&
            d->stream_ping != NULL && ping_table_may_dial(turn, members_read(d->members, slot)->identity);
 }
