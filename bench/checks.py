@@ -20,7 +20,8 @@ PEERS = subprocess.check_output(["sh", Path(__file__).parent / "../packaging/pee
 
 def start(stack: ExitStack, *words: Any) -> int:
     process = subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env={**os.environ, "SSL_CERT_FILE": str(pem)})
-    stack.callback(lambda: (process.kill(), process.wait()))
+    stack.callback(process.wait)
+    stack.callback(process.kill)
     return process.pid
 
 
