@@ -72,7 +72,14 @@ class World:
         for host in hosts:
             within(f"{host.name} is ready", host.is_ready)
 
-        self.clock.skip(15 * MINUTE)  # some warnings outlast their cause
+        # Some warnings outlast their cause. One can also begin with a skip, as when that ends the search for an expired event.
+        for _ in range(3):
+            self.clock.skip(15 * MINUTE)
+            if not hosts[0].complaints():
+                return
+            self.clock.skip(MINUTE, steps=4)
+
+        self.clock.skip(15 * MINUTE)
         expect(f"the complaints of `status` at {hosts[0].name}", hosts[0].complaints, [])
 
 
