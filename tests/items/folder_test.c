@@ -262,9 +262,13 @@ static void an_older_version_does_not_return_after_eviction(void **state)
     tear_down(a);
     a = start(w, 0);
     b = start_alone(w, 1, "items_max_mib", 64);
-    world_until(w, count_in_state(b, HEARSAY_ITEM_IS_KEPT) == 1); /* if it hears of the newer version first, it offers nothing */
+    world_until(w, count_in_state(b, HEARSAY_ITEM_IS_KEPT) == 1);
     world_join(b, a);
-    world_until(w, count_in_state(a, HEARSAY_ITEM_IS_DROPPED) == 2 && b->events[HEARSAY_ITEM] == 1);
+
+    /* Usually a refuses the old version. But b may hear of the newer one first, and then offers nothing. */
+    world_until(w, count_in_state(b, HEARSAY_ITEM_IS_DROPPED) == 1 && b->events[HEARSAY_ITEM] == 1);
+    world_until(w, count_in_state(a, HEARSAY_ITEM_IS_FETCHING) == 0);
+    HOLDS_IN_SHELL("[ ! -e a/app ]");
     assert_int_equal(a->events[HEARSAY_ITEM] + a->events[HEARSAY_ITEM_FAILED], 0);
 }
 
