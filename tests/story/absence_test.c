@@ -163,6 +163,23 @@ STORY(a_lone_node_joins_the_replacement_of_its_lost_seed)
     expect_agree_within(c, seconds(30), n2 | n3);
 }
 
+STORY(a_host_that_joined_once_refuses_a_lone_stranger_with_data)
+{
+    begin(c, 2, 1, 0);
+    start_apart(c, 1);
+    crash(c, n1 | n3);
+    advance(c, LONG_AWAY);
+
+    restart_at_address_of(c, n3, n1);
+    hearsay_set_cluster(host_of(c, n3)->node, (struct hearsay_cluster_id){2, 8}, HEARSAY_CLUSTER_KNOWN, NULL);
+    send_event(c, n3, "theirs", "");
+    expect_never_sees_for(c, seconds(60), n2, n3, ALIVE);
+    expect(c, counters_of(c, n2)->drop_foreign > 0, "it has met the stranger");
+
+    join(c, n2, n3);
+    expect_agree_within(c, seconds(10), n2 | n3);
+}
+
 STORY(a_stranded_node_refuses_the_cluster_at_the_address_of_a_seed_that_has_left)
 {
     begin(c, 3, 2, 0);
@@ -232,6 +249,23 @@ STORY(a_cluster_that_was_suspended_as_a_whole_meets_again)
     expect_converged_within(c, seconds(5));
     advance(c, seconds(30));
     expect_never_told(c, everyone, HEARSAY_MEMBER_FAILED, nobody);
+}
+
+STORY(a_waking_host_does_not_miss_a_seed_that_has_left_meanwhile)
+{
+    begin(c, 4, 2, 5000);
+    freeze(c, n4);
+    cut(c, n4, everyone);
+    leave(c, n1);
+    advance(c, seconds(10));
+    crash(c, n1);
+    advance(c, LONG_AWAY);
+
+    mend(c);
+    thaw(c, n4);
+    advance(c, seconds(30));
+    expect_sees(c, n4, n2 | n3, ALIVE);
+    expect(c, !warns_of_seed(c, n4), "the other seed is enough");
 }
 
 STORY(a_site_that_wakes_without_its_uplink_warns)

@@ -22,6 +22,10 @@ const struct identity *lost_seeds_at(const struct rounds *r, const struct hearsa
 const char *lost_seeds_some_name(const struct rounds *r);
 bool lost_seeds_in(const struct rounds *r, const struct seed_list *list);
 bool lost_seeds_any(const struct rounds *r);
+/* Is another member alive at the address of a seed? */
+bool lost_seeds_reach_another(const struct rounds *r);
+/* Does this node dial the address only because it has lost its seeds, long after the join that named it? */
+bool lost_seeds_dial_unasked(const struct rounds *r, const struct hearsay_address *address);
 /* Returns the next lost seed that is worth a warning, or NULL. *position starts at 0. */
 const struct seed_answer *lost_seeds_next(const struct rounds *r, size_t *position);
 
