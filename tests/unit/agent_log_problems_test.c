@@ -86,6 +86,18 @@ static void a_problem_begins_once_and_ends_when_nobody_renews_it(void **state)
     assert_true(begun == 1 && ended == 1);
 }
 
+static void returned_keys_are_counted_and_named_with_their_sender(void **state)
+{
+    (void)state;
+    struct hearsay_event event = {.type = HEARSAY_ENTRY_RETURNED, .from = "n2", .payload = hearsay_string("old\nkey")};
+    hearsay_problems_on_event(list, world.now, &event);
+    hearsay_problems_on_event(list, world.now, &event);
+
+    const struct hearsay_problem *problem = first_after(600);
+    assert_string_equal(problem->kind->id, "old-keys-returned");
+    assert_non_null(strstr(problem->text, ": 2, such as old?key from n2."));
+}
+
 static void a_flood_of_strangers_is_bounded_and_hides_nothing(void **state)
 {
     (void)state;
@@ -381,6 +393,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_problem_begins_once_and_ends_when_nobody_renews_it, start, tear_down),
+        cmocka_unit_test_setup_teardown(returned_keys_are_counted_and_named_with_their_sender, start, tear_down),
         cmocka_unit_test_setup_teardown(a_flood_of_strangers_is_bounded_and_hides_nothing, start, tear_down),
         cmocka_unit_test_setup_teardown(a_conflict_counts_only_if_the_first_address_lives_on, start, tear_down),
         cmocka_unit_test_setup_teardown(a_conflict_ends_when_the_clone_joins_under_another_name, start, tear_down),

@@ -210,6 +210,15 @@ def a_key_rotation_reaches_devices_over_ipv6(lab):
     expect_members(hub, device)
 
 
+def a_device_with_only_ipv6_uses_a_hub_that_advertises_ipv4(lab):
+    flags = (*key(lab), "--store")
+    hub = Machine(lab, "hub", "eth0 wan 10.8.0.1/24 fd00::1/64").start(*flags, *HUB, "--bind", "[::]", "--advertise", "10.8.0.1")
+    device = Machine(lab, "device", "eth0 wan fd00::2/64").start(*flags, *DEVICE, "--retry-join", "fd00::1")
+    expect_log(device, "attached to hub hub at [fd00::1]")
+    expect_members(hub, device)
+    expect_exchange(hub, device)
+
+
 def a_device_with_a_taken_name_exits(lab):
     hub = server(lab, "hub", 1).start(*key(lab), *HUB, "--store")
     first, witness = (home(lab, number).start(*key(lab), *DEVICE, *JOIN, "--store") for number in (1, 2))
@@ -346,4 +355,5 @@ if not (shutil.which("nft") and shutil.which("dig")):
 play([a_lost_hub_is_the_only_failure, devices_use_every_feature, wrong_settings_are_named, clients_reach_only_the_hub,
       a_device_keeps_its_address_wherever_it_starts, a_device_gets_a_new_card_and_crashes, a_device_with_a_taken_name_exits,
       a_key_rotation_reaches_devices_over_ipv6, balancers_get_no_virtual_address, programs_share_a_set_and_messages,
-      hubs_that_miss_each_other_say_so, a_member_that_cannot_use_hubs_is_named, attachments_are_logged_and_counted])
+      hubs_that_miss_each_other_say_so, a_member_that_cannot_use_hubs_is_named, attachments_are_logged_and_counted,
+      a_device_with_only_ipv6_uses_a_hub_that_advertises_ipv4])
