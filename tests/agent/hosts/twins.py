@@ -27,9 +27,10 @@ def a_corrected_address_costs_one_leave_and_one_join(lab):
     expect_cluster({w: "192.168.1.1", other: "192.168.1.2", a: "192.168.1.3"})
     for count, address in enumerate(("100.64.0.3", "192.168.1.3"), 1):
         restart_at(a, address, *join("192.168.1.1"))
+        # Until this join, Serf can alternate between the goodbye and an older claim to the new address.
+        within("the log has the join", lambda: other.logged("EventMemberJoin: a ") > count)
         expect_to_run(a, w, address)
         expect_cluster({w: "192.168.1.1", other: "192.168.1.2", a: address})
-        within("the log has the join", lambda: other.logged("EventMemberJoin: a ") > count)
         seen = {what: other.logged(f"EventMember{what}: a ") for what in ("Leave", "Join", "Failed")}
         assert seen == {"Leave": count, "Join": count + 1, "Failed": 0}, seen
 
