@@ -40,7 +40,7 @@ def program_of(version: str) -> Path:
         shutil.rmtree(tree, ignore_errors=True)
         tree.mkdir(parents=True)
         subprocess.run(['tar', '-xC', tree], input=subprocess.check_output(['git', '-C', ROOT, 'archive', tree.name]), check=True)
-        subprocess.run(['meson', 'setup', 'build', '-Dtests=false'], cwd=tree, stdout=subprocess.DEVNULL, check=True)
+        subprocess.run(['meson', 'setup', 'build', '-Dtests=false', '-Ddebug=false'], cwd=tree, stdout=subprocess.DEVNULL, check=True)
         subprocess.run(['ninja', '-C', 'build'], cwd=tree, stdout=subprocess.DEVNULL, check=True)
         (tree / 'built').touch()
     return tree / 'build/hearsay'
