@@ -18,6 +18,7 @@ static void on_heal_connected(struct streams *s, struct turn *turn, struct conve
 {
     uint32_t slot = members_find(&s->membership->members, pool_name(c->target));
     if (c->is_merged && slot != MEMBERS_NONE && members_at(&s->membership->members, slot)->place != MEMBERS_NONE) {
+        c->is_looking = false;
         answers_open_exchange(s, turn, c, ANSWERS_EXCHANGE);
     } else {
         cluster_check_look_or_join(s, turn, c);
