@@ -154,7 +154,7 @@ static const char *check_want_queues(const struct wants *wants, const struct wan
         for (const struct want_offer *offer = end->next; offer != end; offer = offer->next) {
             MUST(offer->next != NULL && offer->next->previous == offer && offer->previous->next == offer, "a queue of offers is a ring");
             MUST(offer->source == source && ++count <= source->offers, "a source queues only its own offers");
-            MUST(wants_find(wants, offer->want->what.id) == offer->want, "each queued offer belongs to a known want");
+            MUST(id_map_find(&wants->by_id, (uint32_t)offer->want->what.id) == offer->want, "each queued offer belongs to a known want");
             MUST((queue == WANTS_ASKED) == (offer->want->asked == offer), "exactly the open questions are in the queue of asked offers");
             awaited_bytes += queue == WANTS_ASKED ? offer->want->asked_bytes : 0;
         }
@@ -171,7 +171,9 @@ static const char *check_wants(const struct wants *wants)
     for (const struct want_source *source = wants->sources; source != NULL; source = source->next) {
         const char *broken = check_want_queues(wants, source, &queued);
         MUST(broken == NULL, broken);
-        MUST(wants_find_source(wants, source->slot) == source, "a member is at most one source");
+        for (const struct want_source *later = source->next; later != NULL; later = later->next) {
+            MUST(later->slot != source->slot, "a member is at most one source");
+        }
         offers += source->offers;
     }
 
