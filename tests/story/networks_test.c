@@ -70,6 +70,22 @@ STORY(far_members_cost_few_packets_and_are_not_declared_dead)
     expect_sees_within(c, seconds(30), except(n9 | n1), n1, DEAD);
 }
 
+STORY(a_false_alarm_among_far_members_only_delays_the_detection_of_one)
+{
+    static const struct link far = {.latency_us = 400000};
+    start(c, 8);
+    host_of(c, n1)->link = host_of(c, n2)->link = host_of(c, n3)->link = &far;
+    advance(c, seconds(60));
+    freeze(c, n8);
+    expect_sees_within(c, seconds(20), n7, n8, SUSPECT);
+    thaw(c, n8);
+    advance(c, seconds(2));
+
+    switch_off(c, n1 | n4);
+    expect_sees_within(c, seconds(25), from_to(5, 8), n4, DEAD);
+    expect_sees_within(c, seconds(40), from_to(5, 8), n1, DEAD);
+}
+
 static void with_key(struct story *c, struct hearsay_options *options, unsigned number)
 {
     (void)number;

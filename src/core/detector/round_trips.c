@@ -10,8 +10,11 @@
 
 #define EXTRA_PINGS_PER_ROUND 8
 #define CONGESTED_MEMBERS 2 /* one slow member may just have paused */
+#define CONGESTED_SUSPECTS 8
 #define CONGESTED_ROUNDS 20
-#define HORIZON_ROUNDS 64 /* the farthest member is measured this often, since it may have come near */
+#define CLEARED_FALLS 4
+#define REMEASURE_ROUNDS 2 /* an extra ping in each round would double the idle traffic */
+#define HORIZON_ROUNDS 64  /* the farthest member is measured this often, since it may have come near */
 
 static uint64_t with_margin(uint32_t round_trip_us)
 {
@@ -96,6 +99,15 @@ static bool take_sample(struct path_delay *delay, const struct turn *turn, uint3
     return is_far(turn, delay->usual_us) && us < delay->usual_us / 2;
 }
 
+/* A queue makes many members seem far. If round trips keep falling, it has cleared, and one quick answer from each member is enough. */
+static bool has_queue_cleared(struct round_trips *r, const struct turn *turn, uint32_t usual_us, uint32_t us)
+{
+    if (usual_us > 0 && is_far(turn, us) && us > 2 * usual_us) {
+        r->falls = 0;
+    }
+    return is_far(turn, usual_us) && us < usual_us / 2 && ++r->falls > CLEARED_FALLS;
+}
+
 static void note_round_trip(struct detector *d, struct turn *turn, uint32_t slot, uint32_t us)
 {
     struct round_trips *r = &d->round_trips;
@@ -108,6 +120,10 @@ static void note_round_trip(struct detector *d, struct turn *turn, uint32_t slot
         }
         r->horizon_us = us;
         turn->far_us = with_margin(us);
+    }
+
+    if (path != NULL && has_queue_cleared(r, turn, path->delay.usual_us, us)) {
+        path->delay.usual_us = us;
     }
 
     uint32_t expected_us = turn->now < r->explains_until ? 0 : r->horizon_us;
@@ -125,11 +141,11 @@ void round_trips_on_ack(struct detector *d, struct turn *turn, struct ping *ping
     }
 }
 
-void round_trips_on_false_alarm(struct detector *d, const struct turn *turn)
+static bool are_several_slow(const struct detector *d, const struct turn *turn)
 {
     uint64_t timeout_us = turn_ms(turn->options->probe_timeout_ms);
     if (d->round_trips.horizon_us <= timeout_us) {
-        return;
+        return false;
     }
 
     uint32_t slow = 0;
@@ -137,7 +153,14 @@ void round_trips_on_false_alarm(struct detector *d, const struct turn *turn)
         const struct path *path = &d->paths.list[i];
         slow += longest_us(&path->delay) > timeout_us && members_is_living(d->members, path->slot);
     }
-    if (slow == CONGESTED_MEMBERS) {
+    return slow == CONGESTED_MEMBERS;
+}
+
+/* A full link may let too few acks through to measure it. So amid many suspicions, one late ack is enough, even an earlier one. */
+void round_trips_on_false_alarm(struct detector *d, const struct turn *turn)
+{
+    bool has_sign = round_trips_are_congested(d, turn) || d->round_trips.horizon_us > turn_ms(turn->options->probe_timeout_ms);
+    if ((has_sign && d->membership->suspicions.count >= CONGESTED_SUSPECTS) || are_several_slow(d, turn)) {
         d->round_trips.congested_until = turn->now + CONGESTED_ROUNDS * turn_ms(turn->options->probe_interval_ms);
     }
 }
@@ -145,6 +168,13 @@ void round_trips_on_false_alarm(struct detector *d, const struct turn *turn)
 bool round_trips_are_congested(const struct detector *d, const struct turn *turn)
 {
     return turn->now < d->round_trips.congested_until;
+}
+
+bool round_trips_explain_loss(const struct detector *d, const struct turn *turn, uint32_t slot)
+{
+    const struct path *path = paths_find(&d->paths, slot);
+    bool is_quick = path != NULL && path->delay.usual_us > 0 && longest_us(&path->delay) <= turn_ms(turn->options->probe_timeout_ms);
+    return round_trips_are_congested(d, turn) && !is_quick;
 }
 
 void round_trips_on_round(struct detector *d, struct turn *turn)
@@ -170,10 +200,14 @@ void round_trips_on_round(struct detector *d, struct turn *turn)
     }
     turn->far_us = measured_far_us(d, turn, MEMBERS_NONE);
 
-    /* If the farthest member has come near, we measure the next at once, because a slow link of our own makes all members seem far. */
+    if (++r->rounds % REMEASURE_ROUNDS != 0) {
+        return;
+    }
+
+    /* If the farthest member has come near, we measure the next too, because a slow link of our own makes all members seem far. */
     bool has_come_near = r->remeasured != 0 && measured_far_us(d, turn, r->remeasured - 1) == 0;
     r->remeasured = 0;
-    if ((++r->rounds % HORIZON_ROUNDS == 0 || has_come_near) && farthest != MEMBERS_NONE) {
+    if ((r->rounds % HORIZON_ROUNDS == 0 || has_come_near) && farthest != MEMBERS_NONE) {
         r->remeasured = farthest + 1;
         measure_again(d, turn, farthest);
     }

@@ -12,7 +12,11 @@
 
 /* Limits the traffic between sites. A random choice of a member in another site of n members stands with the probability budget / n. So
  * each other site weighs at most as much as `budget` members of our own. */
-enum site_budget { SITE_BUDGET_GOSSIP = 1, SITE_BUDGET_PROBES = 5 };
+enum site_budget {
+    SITE_BUDGET_GOSSIP = 1,
+    SITE_BUDGET_PROBES = 5,
+    SITE_BUDGET_SPARSE_PROBES = 2 * SITE_BUDGET_PROBES /* with unreachable_ms, only every second probe is a random choice */
+};
 
 struct site_census;
 

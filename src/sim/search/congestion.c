@@ -18,6 +18,7 @@
 #define WINDOW_S 10U
 #define OUTAGE_S 30U
 #define RECOVERY_S 60U
+#define EXCHANGE_MEMBER_BYTES 400U /* both lists, with room for other traffic */
 
 struct twin {
     struct cluster *cluster;
@@ -104,16 +105,23 @@ void congestion_expect_idle(struct cluster *cluster, struct checkers *checkers)
     }
 }
 
+/* A member that was forgotten returns only through an exchange of whole lists, which must end within its timeout. */
+static uint32_t width_for(const struct cluster *cluster, uint64_t rate)
+{
+    uint64_t least = (uint64_t)cluster->count * EXCHANGE_MEMBER_BYTES * 1000 / cluster->options.node.stream_timeout_ms;
+    return (uint32_t)(rate > least ? rate : least);
+}
+
 static void narrow_links(struct twin *twin, uint32_t headroom)
 {
     struct world *world = twin->cluster->world;
     if (twin->sites.count == 0) {
-        world->options.link.bytes_per_second = (uint32_t)(headroom * twin->idle_rate / twin->cluster->count);
+        world->options.link.bytes_per_second = width_for(twin->cluster, headroom * twin->idle_rate / twin->cluster->count);
     }
 
     for (uint32_t i = 0; i < twin->sites.count; i++) {
         for (uint32_t k = 0; k < twin->sites.count; k++) {
-            twin->sites.routes[i][k].bytes_per_second = i == k ? 0 : (uint32_t)(headroom * world->wire_bytes[i][k] / IDLE_S);
+            twin->sites.routes[i][k].bytes_per_second = i == k ? 0 : width_for(twin->cluster, headroom * world->wire_bytes[i][k] / IDLE_S);
         }
     }
 }
