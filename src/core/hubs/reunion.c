@@ -161,10 +161,11 @@ static bool is_advertised_by_hub(const struct hubs *h, const struct hearsay_addr
     return false;
 }
 
-/* A hub's advertised address may be outdated, or of a family that this host lacks. The hello names the hub, so no other node accepts it. */
+/* A hub's advertised address may be outdated, or of a family that this host lacks. The hello names the hub, so no other node accepts it.
+ * Hubs need each other's advertised addresses anyway, so a seed would only delay them. */
 const struct hearsay_address *reunion_choose_seed(const struct hubs *h, struct turn *turn, const struct uplink *u)
 {
-    if (u->failures < 2 || !has_lost_hubs(h, turn)) {
+    if (h->is_hub || u->failures < 2 || !has_lost_hubs(h, turn)) {
         return NULL;
     }
 
