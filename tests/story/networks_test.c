@@ -86,6 +86,25 @@ STORY(a_false_alarm_among_far_members_only_delays_the_detection_of_one)
     expect_sees_within(c, seconds(40), from_to(5, 8), n1, DEAD);
 }
 
+STORY(endless_false_alarms_do_not_hide_the_failure_of_a_far_member)
+{
+    static const struct link far = {.latency_us = 400000};
+    start(c, 8);
+    host_of(c, n1)->link = host_of(c, n2)->link = host_of(c, n3)->link = &far;
+    advance(c, seconds(60));
+
+    for (unsigned round = 0; round < 16; round++) {
+        cut(c, n8, everyone);
+        advance(c, seconds(5));
+        mend(c);
+        advance(c, seconds(5));
+        if (round == 2) {
+            switch_off(c, n1);
+        }
+    }
+    expect_sees(c, from_to(4, 7), n1, DEAD);
+}
+
 static void with_key(struct story *c, struct hearsay_options *options, unsigned number)
 {
     (void)number;

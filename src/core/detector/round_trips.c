@@ -12,6 +12,7 @@
 #define CONGESTED_MEMBERS 2 /* one slow member may just have paused */
 #define CONGESTED_SUSPECTS 8
 #define CONGESTED_ROUNDS 20
+#define CONGESTED_ROUNDS_MAX 90 /* false alarms that outlast so much restraint have another cause */
 #define CLEARED_FALLS 4
 #define REMEASURE_ROUNDS 2 /* an extra ping in each round would double the idle traffic */
 #define HORIZON_ROUNDS 64  /* the farthest member is measured this often, since it may have come near */
@@ -159,15 +160,26 @@ static bool are_several_slow(const struct detector *d, const struct turn *turn)
 /* A full link may let too few acks through to measure it. So amid many suspicions, one late ack is enough, even an earlier one. */
 void round_trips_on_false_alarm(struct detector *d, const struct turn *turn)
 {
-    bool has_sign = round_trips_are_congested(d, turn) || d->round_trips.horizon_us > turn_ms(turn->options->probe_timeout_ms);
-    if ((has_sign && d->membership->suspicions.count >= CONGESTED_SUSPECTS) || are_several_slow(d, turn)) {
-        d->round_trips.congested_until = turn->now + CONGESTED_ROUNDS * turn_ms(turn->options->probe_interval_ms);
+    struct round_trips *r = &d->round_trips;
+    bool has_sign = round_trips_are_congested(d, turn) || r->horizon_us > turn_ms(turn->options->probe_timeout_ms);
+    bool is_storm = has_sign && d->membership->suspicions.count >= CONGESTED_SUSPECTS;
+    if (!is_storm && !are_several_slow(d, turn)) {
+        return;
     }
+
+    /* It is a new congestion only if the probes have had time to find dead members since the last. */
+    uint64_t span_us = CONGESTED_ROUNDS * turn_ms(turn->options->probe_interval_ms);
+    if (r->congested_until == 0 || turn->now >= r->congested_until + span_us) {
+        r->congested_since = turn->now;
+    }
+    r->congested_until = turn->now + span_us;
 }
 
 bool round_trips_are_congested(const struct detector *d, const struct turn *turn)
 {
-    return turn->now < d->round_trips.congested_until;
+    const struct round_trips *r = &d->round_trips;
+    return turn->now < r->congested_until &&
+           turn->now - r->congested_since < CONGESTED_ROUNDS_MAX * turn_ms(turn->options->probe_interval_ms);
 }
 
 bool round_trips_explain_loss(const struct detector *d, const struct turn *turn, uint32_t slot)

@@ -16,12 +16,12 @@ struct detector;
 
 struct round_trips {
     uint32_t rounds;
-    uint32_t extra_pings;     /* in this round */
-    uint32_t horizon_us;      /* 0 = nobody is far */
-    uint32_t remeasured;      /* 1 + the slot of the farthest member, if we have just pinged it */
-    uint32_t falls;           /* samples that were much shorter than usual, since the last much longer one */
-    uint64_t explains_until;  /* the horizon has just grown, so until then we put suspicions down to distance */
-    uint64_t congested_until; /* see round_trips_are_congested */
+    uint32_t extra_pings;                      /* in this round */
+    uint32_t horizon_us;                       /* 0 = nobody is far */
+    uint32_t remeasured;                       /* 1 + the slot of the farthest member, if we have just pinged it */
+    uint32_t falls;                            /* samples that were much shorter than usual, since the last much longer one */
+    uint64_t explains_until;                   /* the horizon has just grown, so until then we put suspicions down to distance */
+    uint64_t congested_since, congested_until; /* see round_trips_are_congested */
 };
 
 /* Marks the ping that has just left with this sequence, so that its ack measures the round trip. */
@@ -33,7 +33,7 @@ void round_trips_on_ack(struct detector *d, struct turn *turn, struct ping *ping
 void round_trips_on_round(struct detector *d, struct turn *turn);
 /* A suspect has turned out to be alive. */
 void round_trips_on_false_alarm(struct detector *d, const struct turn *turn);
-/* Has there lately been a false alarm while several members answered later than probe_timeout_ms? A queue is then probably full. Sweeps and
+/* Has there lately been a false alarm while members answered later than probe_timeout_ms? A queue is then probably full. Sweeps and
  * surveys answer lost pings with more pings, and would keep it full, so they pause. */
 bool round_trips_are_congested(const struct detector *d, const struct turn *turn);
 /* May a full link have lost the probe of this member? Not if it is known to answer quickly. */
