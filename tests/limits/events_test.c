@@ -1,1 +1,297 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Limits of events, reliable messages and broadcasts: a sender that restarts with a wrong wall clock, a message that is under way during
+ * a long suspension, and repeats in a heavy flow of broadcasts. Each limit also has a story in which the same setup works.
+ *
+ * n1 is always the sender. It keeps an event journal, as an agent with a data directory does.
+ */
 #include "lib/story.h"
+
+#include "common/event_ledger.h"
+
+#include <stdio.h>
+
+#define HOUR_MS INT64_C(3600000)
+#define BOOT_MS 10000
+#define BROADCAST_BYTES 500
+#define REPEATS 10
+
+static void (*tell_story)(void *context, struct host *host, const struct hearsay_event *event);
+static struct event_ledger ledger;
+static struct text journal;
+static struct tally {
+    unsigned received, confirmed, failed, repeats;
+} tally;
+
+static void listen_with(struct story *c, void (*on_event)(void *context, struct host *host, const struct hearsay_event *event))
+{
+    tally = (struct tally){0};
+    tell_story = story_world(c)->options.on_event;
+    story_world(c)->options.on_event = on_event;
+}
+
+/* ---- the sender's wall clock ---- */
+
+static void write_journal(void *context, struct host *host, const struct hearsay_event *event)
+{
+    if (host->number == 0 && ledger.self != NULL) {
+        ledger.now_ms = host_wall_ms(host);
+        if (event->type == HEARSAY_USER_EVENT) {
+            event_ledger_on_sent(&ledger, event, &journal);
+        }
+        event_ledger_on_handled(&ledger, event, &journal);
+    }
+    tell_story(context, host, event);
+}
+
+static void restore(void *context, const char *name, const struct ledger_record *r, uint32_t age_ms)
+{
+    struct host *host = host_of(context, n1);
+    hearsay_err err = HEARSAY_OK;
+
+    if (r->kind == LEDGER_KEEP) {
+        err = hearsay_restore_event(host->node, host_now(host), r->keep.number, r->keep.ltime, age_ms, name, r->keep.payload, false);
+    } else if (r->kind == LEDGER_FOREIGN) {
+        hearsay_restore_clock(host->node, host_now(host), r->foreign.clock, age_ms);
+    } else {
+        err = hearsay_restore_sender(host->node, host_now(host), name, r->position.life, r->position.next_number, age_ms);
+    }
+    expect(context, err == HEARSAY_OK, "n1 takes the record");
+}
+
+static void open_journal(struct story *c)
+{
+    struct hearsay_options defaults;
+    hearsay_options_lan(&defaults);
+    ledger = (struct event_ledger){.self = "n1",
+                                   .own_bytes = (uint64_t)defaults.event_history_mib << 20,
+                                   .history_ms = defaults.event_history_s * UINT64_C(1000),
+                                   .uptime_ms = BOOT_MS};
+    expect(c, event_ledger_read(&ledger, text_bytes(&journal), host_wall_ms(host_of(c, n1))), "n1 reads its journal");
+
+    text_clear(&journal);
+    event_ledger_write(&ledger, ledger.history_ms, &journal);
+    event_ledger_restore(&ledger, restore, c);
+    host_drain(host_of(c, n1));
+}
+
+static void close_journal(void)
+{
+    event_ledger_deinit(&ledger);
+    ledger = (struct event_ledger){0};
+}
+
+static void start_with_journal(struct story *c, unsigned count)
+{
+    close_journal();
+    text_clear(&journal);
+    listen_with(c, write_journal);
+
+    start_apart(c, count);
+    open_journal(c);
+    join(c, except(n1), n1);
+    expect_converged_within(c, seconds(10));
+    advance(c, seconds(60));
+}
+
+static void send_and_switch_off(struct story *c)
+{
+    send_event(c, n1, "before", "");
+    expect_told_within(c, seconds(10), n1, HEARSAY_EVENTS_CONFIRMED, nobody);
+    switch_off(c, n1);
+    close_journal();
+}
+
+static void reboot_and_join_n3(struct story *c, int64_t clock_ahead_ms)
+{
+    restart(c, n1);
+    host_set_clock_error(host_of(c, n1), clock_ahead_ms);
+    open_journal(c);
+    join(c, n1, n3);
+    advance(c, seconds(30));
+
+    send_event(c, n1, "after", "");
+    expect_heard_within(c, seconds(60), n3, "after");
+}
+
+/* n3 misses an event, and meets the rebooted sender before it meets n2, which has the event too. */
+static void miss_an_event(struct story *c, int64_t clock_ahead_ms)
+{
+    start_with_journal(c, 3);
+    cut(c, n3, everyone);
+    send_and_switch_off(c);
+    advance(c, seconds(20));
+
+    mend(c);
+    cut(c, n2, everyone);
+    reboot_and_join_n3(c, clock_ahead_ms);
+
+    mend(c);
+    expect_converged_within(c, seconds(60));
+    advance(c, seconds(120));
+    expect_heard_times(c, n2, "before", 1);
+}
+
+STORY(a_clock_that_leaps_ahead_hides_a_missed_event)
+{
+    miss_an_event(c, HOUR_MS);
+    expect_heard_times(c, n3, "before", 0);
+    expect_never_told(c, n3, HEARSAY_EVENTS_MISSED, nobody);
+}
+
+STORY(a_right_clock_supplies_a_missed_event)
+{
+    miss_an_event(c, 0);
+    expect_heard_times(c, n3, "before", 1);
+}
+
+/* The sender is off for two hours, and n3 joins ten minutes before it returns. Unless n2 is wiped, it tells n3 which events are old. */
+static void join_after_an_event(struct story *c, int64_t clock_ahead_ms, nodes wiped)
+{
+    start_with_journal(c, 2);
+    send_and_switch_off(c);
+    advance(c, seconds(6600));
+    crash(c, wiped);
+    restart(c, wiped);
+
+    start_apart(c, 1);
+    join(c, n3, n2);
+    advance(c, seconds(600));
+    expect_heard_times(c, n3, "before", 0);
+
+    reboot_and_join_n3(c, clock_ahead_ms);
+}
+
+STORY(a_clock_that_stood_still_replays_an_event_to_a_newcomer)
+{
+    join_after_an_event(c, -2 * HOUR_MS, n2);
+    expect_heard_times(c, n3, "before", 1);
+}
+
+STORY(a_right_clock_replays_nothing_to_a_newcomer)
+{
+    join_after_an_event(c, 0, n2);
+    expect_heard_times(c, n3, "before", 0);
+}
+
+STORY(a_member_that_remembers_the_sender_protects_a_newcomer)
+{
+    join_after_an_event(c, -2 * HOUR_MS, nobody);
+    expect_heard_times(c, n3, "before", 0);
+}
+
+/* ---- reliable messages ---- */
+
+static void count_messages(void *context, struct host *host, const struct hearsay_event *event)
+{
+    if (event->type == HEARSAY_MESSAGE) {
+        tally.repeats += host->number == 1 && event->payload.size < BROADCAST_BYTES;
+        return;
+    }
+
+    tally.received += event->type == HEARSAY_DIRECT_MESSAGE;
+    tally.confirmed += event->type == HEARSAY_MESSAGE_DONE && event->is_ok;
+    tally.failed += event->type == HEARSAY_MESSAGE_DONE && !event->is_ok;
+    tell_story(context, host, event);
+}
+
+static void send_to_n2(struct story *c)
+{
+    struct host *host = host_of(c, n1);
+    expect(c, hearsay_send_reliable(host->node, host_now(host), "n2", "order", 5, NULL) == HEARSAY_OK, "the message is accepted");
+    host_drain(host);
+}
+
+/* All are suspended together, like virtual machines on one laptop. */
+static void send_and_suspend(struct story *c, uint64_t suspended_ms)
+{
+    listen_with(c, count_messages);
+    start(c, 3);
+    advance(c, seconds(10));
+    send_to_n2(c);
+
+    for (unsigned i = 1; i <= 3; i++) {
+        struct host *host = host_of(c, n(i));
+        hearsay_store_resumed(host->node, host_now(host), suspended_ms);
+        host_drain(host);
+    }
+    expect_converged_within(c, seconds(10));
+    advance(c, seconds(60));
+}
+
+STORY(a_suspension_of_over_a_day_fails_a_reliable_message)
+{
+    send_and_suspend(c, 25 * HOUR_MS);
+    expect(c, tally.received == 0 && tally.confirmed == 0 && tally.failed == 1, "the message is lost, and reported once as failed");
+
+    send_to_n2(c);
+    advance(c, seconds(1));
+    expect(c, tally.received == 1 && tally.confirmed == 1, "it arrives when it is sent again");
+}
+
+STORY(a_shorter_suspension_keeps_a_reliable_message)
+{
+    send_and_suspend(c, 23 * HOUR_MS);
+    expect(c, tally.received == 1 && tally.confirmed == 1 && tally.failed == 0, "the message arrives, and is confirmed");
+}
+
+/* ---- broadcasts ---- */
+
+static void plain(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c, (void)number;
+    hearsay_options_memberlist(options);
+}
+
+static void broadcast_steadily(struct story *c, span time, unsigned bytes_per_s)
+{
+    for (span end = time_of(c) + time; time_of(c) < end;) {
+        char text[BROADCAST_BYTES + 1];
+        (void)snprintf(text, sizeof text, "%*llu", BROADCAST_BYTES, (unsigned long long)time_of(c));
+        broadcast_message(c, n1, text);
+        advance(c, seconds(1) * BROADCAST_BYTES / bytes_per_s);
+    }
+}
+
+/* Amid the flow, n1 sends some short messages, and sends them again 65 s later. Returns how many of the repeats n2 gets. */
+static unsigned repeat_in_a_flow(struct story *c, unsigned bytes_per_s, bool are_numbered)
+{
+    listen_with(c, count_messages);
+    start_with(c, 5, plain);
+
+    for (unsigned round = 0; round < 2; round++) {
+        tally.repeats = 0;
+        for (unsigned i = 0; i < REPEATS; i++) {
+            char text[32];
+            (void)snprintf(text, sizeof text, "flush cache %u #%u", i, are_numbered ? round : 0);
+            broadcast_message(c, n1, text);
+        }
+        broadcast_steadily(c, seconds(round == 0 ? 65 : 10), bytes_per_s);
+    }
+
+    advance(c, seconds(120));
+    return tally.repeats;
+}
+
+STORY(a_heavy_flow_drops_broadcasts_that_are_repeated_after_a_minute)
+{
+    unsigned arrived = repeat_in_a_flow(c, 40000, false);
+    expect(c, arrived == 0, "no repeat arrives (%u do)", arrived);
+}
+
+STORY(a_flow_of_20_kb_a_second_keeps_the_repeats)
+{
+    unsigned arrived = repeat_in_a_flow(c, 20000, false);
+    expect(c, arrived == REPEATS, "all repeats arrive (%u do)", arrived);
+}
+
+STORY(a_heavy_flow_keeps_repeats_that_carry_a_number)
+{
+    unsigned arrived = repeat_in_a_flow(c, 40000, true);
+    expect(c, arrived == REPEATS, "all repeats arrive (%u do)", arrived);
+}
+
+int main(int argc, char **argv)
+{
+    return story_main(argc, argv);
+}
