@@ -1,1 +1,240 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The limits of the store that doc/guarantees.md states: a change of the secret, a delete from a slow clock, more than 16 split clocks,
+ * and completeness during an import. Each story asserts that its fault occurs, and that the remedy or the condition prevents it.
+ *
+ * Members wait a minute for an absent one instead of three days.
+ */
 #include "lib/story.h"
+
+#include "core/base/bytes.h"
+
+#include <hearsay/store.h>
+
+#define AT(who) host_of(c, who)->node, host_now(host_of(c, who))
+#define KEY bytes_of_string("key")
+#define FORGET_MS 60000
+#define LONG_AWAY seconds(400)
+#define HOUR_MS INT64_C(3600000)
+#define IMPORTED_KEYS 200U
+
+static uint8_t secret;
+
+static void with_store(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    host_of(c, n(number))->is_disk_sound = true;
+    o->store = o->store_durable = 1;
+    o->store_secret[0] = secret;
+    o->forget_after_ms = FORGET_MS;
+    o->compression = 0;
+}
+
+static hearsay_err put(struct story *c, nodes who, struct hearsay_bytes key, size_t size)
+{
+    static const uint8_t value[20000];
+    hearsay_err err = hearsay_put(AT(who), key, bytes_of(value, size), 0, 1, NULL);
+    host_drain(host_of(c, who));
+    return err;
+}
+
+static void start_with_key(struct story *c, unsigned count)
+{
+    secret = 1;
+    start_with(c, count, with_store);
+    expect(c, put(c, n1, KEY, 10) == HEARSAY_OK, "n1 writes the key");
+    advance(c, seconds(20));
+}
+
+static bool has_key(struct story *c, nodes who)
+{
+    struct hearsay_entry entry;
+    return hearsay_get(host_of(c, who)->node, KEY, &entry);
+}
+
+static struct hearsay_store_stats store_of(struct story *c, nodes who)
+{
+    struct hearsay_store_stats stats;
+    hearsay_get_store_stats(host_of(c, who)->node, &stats);
+    return stats;
+}
+
+static void (*tell_story)(void *context, struct host *host, const struct hearsay_event *event);
+static uint32_t confirmed_copies;
+
+static void note_copies(void *context, struct host *host, const struct hearsay_event *event)
+{
+    if (event->type == HEARSAY_PUT_DONE && event->is_ok) {
+        confirmed_copies = event->copies;
+    }
+    tell_story(context, host, event);
+}
+
+static void delete_with_two_copies(struct story *c, nodes who)
+{
+    confirmed_copies = 0;
+    tell_story = story_world(c)->options.on_event;
+    story_world(c)->options.on_event = note_copies;
+
+    expect(c, hearsay_delete(AT(who), KEY, 2, NULL) == HEARSAY_OK, "it takes the delete");
+    host_drain(host_of(c, who));
+    for (span until = time_of(c) + seconds(5); confirmed_copies == 0 && time_of(c) < until;) {
+        advance(c, ms(100));
+    }
+
+    story_world(c)->options.on_event = tell_story;
+    expect(c, confirmed_copies == 2, "two disks confirm the delete");
+}
+
+static void bring_back(struct story *c, nodes who)
+{
+    restart(c, who);
+    join(c, who, n1);
+    advance(c, seconds(60));
+}
+
+/* ---- a new secret ---- */
+
+static void purge_key_without_n3(struct story *c)
+{
+    start_with_key(c, 3);
+    switch_off(c, n3);
+
+    delete_with_two_copies(c, n2);
+    advance(c, LONG_AWAY);
+    expect(c, !has_key(c, n1) && store_of(c, n1).tombstones == 0, "the tombstone is purged");
+
+    expect(c, put(c, n1, bytes_of_string("other"), 10) == HEARSAY_OK, "a later write lets the disks drop it too");
+    advance(c, seconds(20));
+}
+
+static void change_secret(struct story *c, nodes who)
+{
+    secret++;
+    crash(c, who);
+    restart(c, n1);
+    bring_back(c, who & except(n1));
+}
+
+STORY(a_deleted_key_returns_after_a_change_of_the_secret)
+{
+    purge_key_without_n3(c);
+
+    change_secret(c, n1 | n2);
+    bring_back(c, n3);
+    expect(c, has_key(c, n1) && has_key(c, n2), "the key is back");
+}
+
+STORY(a_key_stays_deleted_if_all_return_before_the_secret_changes)
+{
+    purge_key_without_n3(c);
+
+    bring_back(c, n3);
+    change_secret(c, n1 | n2 | n3);
+    expect(c, !has_key(c, n1) && !has_key(c, n2) && !has_key(c, n3), "the key stays deleted");
+}
+
+/* ---- a slow clock ---- */
+
+/* n2 deletes the key while n3 is away. Then n2 is lost for good, so only the disk of n1 can keep the value of n3 out. */
+static void delete_and_lose_the_writer(struct story *c, int64_t clock_error_ms)
+{
+    start_with_key(c, 3);
+    switch_off(c, n3);
+    advance(c, LONG_AWAY);
+
+    host_set_clock_error(host_of(c, n2), clock_error_ms);
+    delete_with_two_copies(c, n2);
+
+    switch_off(c, n1 | n2);
+    restart(c, n1);
+    bring_back(c, n3);
+}
+
+STORY(a_disk_drops_a_confirmed_delete_from_a_slow_clock)
+{
+    delete_and_lose_the_writer(c, -HOUR_MS);
+    expect(c, has_key(c, n1) && has_key(c, n3), "the key is back");
+}
+
+STORY(a_disk_keeps_a_delete_from_a_clock_that_is_less_far_behind)
+{
+    delete_and_lose_the_writer(c, -FORGET_MS / 2);
+    expect(c, !has_key(c, n1) && !has_key(c, n3), "the key stays deleted");
+}
+
+/* ---- split clocks ---- */
+
+static void set_half_of_the_clocks(struct story *c, int64_t error_ms)
+{
+    for (unsigned i = 2; i <= story_world(c)->host_count; i += 2) {
+        host_set_clock_error(host_of(c, n(i)), error_ms);
+    }
+    advance(c, seconds(60));
+}
+
+/* Each node with a right clock writes once a second for 20 s. */
+static unsigned count_refused_writes(struct story *c)
+{
+    unsigned refused = 0;
+    for (unsigned second = 0; second < 20; second++) {
+        for (unsigned i = 1; i <= story_world(c)->host_count; i += 2) {
+            refused += put(c, n(i), KEY, 10) == HEARSAY_ERR_CLOCK_ASTRAY;
+        }
+        advance(c, seconds(1));
+    }
+    return refused;
+}
+
+STORY(eighteen_split_clocks_refuse_writes_until_they_are_corrected)
+{
+    start_with_key(c, 18);
+
+    set_half_of_the_clocks(c, HOUR_MS);
+    expect(c, count_refused_writes(c) > 0, "nodes with a right clock refuse writes");
+
+    set_half_of_the_clocks(c, 0);
+    expect(c, count_refused_writes(c) == 0, "they write again");
+}
+
+STORY(sixteen_split_clocks_refuse_no_write)
+{
+    start_with_key(c, 16);
+
+    set_half_of_the_clocks(c, HOUR_MS);
+    expect(c, count_refused_writes(c) == 0, "no write is refused");
+}
+
+/* ---- an import ---- */
+
+static bool says_complete(struct story *c, nodes who)
+{
+    return hearsay_store_completeness(host_of(c, who)->node) == HEARSAY_STORE_COMPLETE;
+}
+
+STORY(a_node_says_complete_at_the_start_of_a_slow_import)
+{
+    static const struct link slow = {.latency_us = 20000, .bytes_per_second = 60000};
+    start_with_key(c, 4);
+    host_of(c, n4)->link = &slow;
+    host_of(c, n4)->link_way = WAY_OUT;
+
+    for (unsigned key = 0; key < IMPORTED_KEYS; key++) {
+        expect(c, put(c, n4, bytes_of(&key, sizeof key), 20000) == HEARSAY_OK, "n4 imports a key");
+    }
+
+    advance(c, seconds(4));
+    expect(c, says_complete(c, n1) && store_of(c, n1).entries < IMPORTED_KEYS / 10, "n1 says complete, but lacks most keys");
+
+    for (advance(c, seconds(6)); store_of(c, n1).entries <= IMPORTED_KEYS; advance(c, ms(100))) {
+        expect(c, time_of(c) < seconds(900), "the import ends");
+        expect(c, !says_complete(c, n1), "after 10 s, n1 admits that keys are missing");
+    }
+
+    advance(c, seconds(60));
+    expect(c, says_complete(c, n1), "n1 is complete after the import");
+}
+
+int main(int argc, char **argv)
+{
+    return story_main(argc, argv);
+}
