@@ -1,1 +1,263 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Limits of membership: what keeps a cluster apart, or brings back a member that has gone.
+ * Each limit comes with its remedy, or with the same setup within the conditions of doc/guarantees.md.
+ * In the stories about absences, members forget each other after a minute instead of a day.
+ */
 #include "lib/story.h"
+
+#include <hearsay/cluster.h>
+#include <hearsay/lifecycle.h>
+
+#include <string.h>
+
+#define LONG_AWAY seconds(300)
+
+static void (*tell_story)(void *context, struct host *host, const struct hearsay_event *event);
+static struct hearsay_address seed_address;
+
+static void resolve_seed(void *context, struct host *host, const struct hearsay_event *event)
+{
+    if (event->type != HEARSAY_RESOLVE_SEED) {
+        tell_story(context, host, event);
+        return;
+    }
+
+    struct hearsay_target target = {.address = seed_address};
+    bool is_own = host->number == 0;
+    struct hearsay_resolved_seed seed = {event->ticket, (uint32_t)event->number, &target, !is_own, .has_own = is_own};
+    hearsay_seed_resolved(host->node, host_now(host), &seed);
+}
+
+static void forgetful(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    (void)c, (void)number;
+    o->reconnect_timeout_ms = o->tombstone_timeout_ms = 60000;
+}
+
+/* The driver does the same for an empty data directory. */
+static void make_up_id(struct story *c, nodes who)
+{
+    struct host *host = host_of(c, who);
+    uint64_t now_ms = 1 + time_of(c) / 1000;
+    hearsay_set_cluster(host->node, (struct hearsay_cluster_id){now_ms, now_ms + who}, HEARSAY_CLUSTER_NEW, NULL);
+    hearsay_describe_data(host->node, HEARSAY_DATA_NONE, NULL);
+}
+
+static uint64_t id_of(struct story *c, nodes who)
+{
+    return hearsay_get_cluster(host_of(c, who)->node).id.number;
+}
+
+static void retry_join(struct story *c, nodes who)
+{
+    struct host *host = host_of(c, who);
+    hearsay_set_join_interval(host->node, 5000);
+    hearsay_err err = hearsay_add_seeds(host->node, host_now(host), HEARSAY_SEEDS_REPEATED, 1, false, false, &(uint32_t){0});
+    expect(c, err == HEARSAY_OK, "it takes its seed");
+    host_drain(host);
+}
+
+/* n1 is the seed of all. */
+static void begin(struct story *c, unsigned count)
+{
+    tell_story = story_world(c)->options.on_event;
+    story_world(c)->options.on_event = resolve_seed;
+    start_apart_with(c, count, forgetful);
+    seed_address = world_address(host_of(c, n1)->place);
+
+    for (unsigned i = 1; i <= count; i++) {
+        make_up_id(c, n(i));
+        retry_join(c, n(i));
+    }
+    expect_converged_within(c, seconds(10));
+    advance(c, seconds(10));
+}
+
+/* ---- other cluster ids ---- */
+
+static void wipe(struct story *c, nodes who)
+{
+    crash(c, who);
+    restart(c, who);
+    make_up_id(c, who);
+    retry_join(c, who);
+}
+
+static void wipe_a_site_before_a_long_partition(struct story *c, span earlier)
+{
+    begin(c, 4);
+    wipe(c, n1);
+    wipe(c, n2);
+    advance(c, earlier);
+
+    partition(c, n1 | n2, n3 | n4);
+    advance(c, LONG_AWAY);
+    mend(c);
+}
+
+STORY(hosts_wiped_just_before_a_long_partition_stay_apart)
+{
+    wipe_a_site_before_a_long_partition(c, 0);
+    expect_never_sees_for(c, seconds(3600), n3 | n4, n1 | n2, ALIVE);
+    expect(c, id_of(c, n1) != id_of(c, n3), "the sites have different ids");
+    expect(c, counters_of(c, n3)->drop_foreign > 0, "n3 reaches its seed and refuses it");
+
+    join(c, n1, n3);
+    expect_converged_within(c, seconds(45));
+}
+
+STORY(hosts_wiped_a_minute_before_a_long_partition_merge)
+{
+    wipe_a_site_before_a_long_partition(c, seconds(60));
+    expect(c, id_of(c, n1) == id_of(c, n3), "the sites have one id");
+    expect_converged_within(c, seconds(45));
+}
+
+STORY(a_lone_node_refuses_a_rebuilt_cluster)
+{
+    begin(c, 2);
+    start_apart(c, 2);
+    crash(c, n1 | n3);
+    advance(c, LONG_AWAY);
+
+    restart_at_address_of(c, n3, n1);
+    cut(c, n2, everyone); /* it would join n3 while that is still alone */
+    make_up_id(c, n3);
+    make_up_id(c, n4);
+    join(c, n4, n3);
+    expect_agree_within(c, seconds(10), n3 | n4);
+
+    mend(c);
+    expect_never_sees_for(c, seconds(3600), n2, n3 | n4, ALIVE);
+    expect(c, counters_of(c, n2)->drop_foreign > 0, "n2 reaches the new cluster and refuses it");
+
+    join(c, n2, n3);
+    expect_agree_within(c, seconds(10), n2 | n3 | n4);
+}
+
+/* ---- suspensions ---- */
+
+/* n3 leaves while n4 is away, in so many suspensions. Returns how often n1 and n2 then see n3 join. */
+static unsigned revivals_after(struct story *c, unsigned suspensions)
+{
+    begin(c, 4);
+    cut(c, n4, everyone);
+    freeze(c, n4);
+    leave(c, n3);
+    advance(c, seconds(10));
+    switch_off(c, n3);
+
+    for (unsigned i = 0; i < suspensions; i++) {
+        freeze(c, n4);
+        advance(c, LONG_AWAY / suspensions);
+        thaw(c, n4);
+        advance(c, ms(200));
+    }
+    expect_sees(c, n1 | n2, n3, NONE);
+    unsigned joins = times_told(c, n1 | n2, HEARSAY_MEMBER_JOIN, n3);
+
+    mend(c);
+    advance(c, seconds(90));
+    expect_agree_within(c, seconds(45), except(n3));
+    return times_told(c, n1 | n2, HEARSAY_MEMBER_JOIN, n3) - joins;
+}
+
+STORY(short_suspensions_revive_a_member_that_has_left)
+{
+    expect(c, revivals_after(c, 7) > 0, "n3 seems to join again");
+    expect(c, times_told(c, n1 | n2, HEARSAY_MEMBER_FAILED, n3) > 0, "it then counts as failed");
+}
+
+STORY(one_long_suspension_revives_nobody)
+{
+    expect(c, revivals_after(c, 1) == 0, "n3 stays away");
+    expect_never_told(c, n1 | n2, HEARSAY_MEMBER_FAILED, n3);
+}
+
+/* ---- narrow links ---- */
+
+static struct sites sites;
+
+static uint32_t bytes_per_second_between_sites(struct story *c)
+{
+    uint64_t before = story_world(c)->wire_bytes[0][1];
+    advance(c, seconds(30));
+    return (uint32_t)((story_world(c)->wire_bytes[0][1] - before) / 30);
+}
+
+/* The new link starts empty, because the simulator would drain the old queue at the old rate. */
+static void replace_link(struct story *c, uint32_t bytes_per_second)
+{
+    sites.routes[0][1].bytes_per_second = sites.routes[1][0].bytes_per_second = bytes_per_second;
+    memset(story_world(c)->route_queues, 0, sizeof story_world(c)->route_queues);
+}
+
+/* Two sites of `size` hosts share a link with `headroom` times its idle traffic. Runs until two minutes after an outage.
+ * Returns the idle traffic. */
+static uint32_t interrupt_narrow_link(struct story *c, unsigned size, uint32_t headroom)
+{
+    sites = (struct sites){.count = 2, .list = {{"a", 0, size}, {"b", size, size}}};
+    story_world(c)->options.sites = &sites;
+    advance(c, seconds(15));
+    uint32_t idle = bytes_per_second_between_sites(c);
+    replace_link(c, headroom * idle);
+
+    partition(c, from_to(1, size), from_to(size + 1, 2 * size));
+    advance(c, seconds(30));
+    mend(c);
+    advance(c, seconds(120));
+    return idle;
+}
+
+static void expect_rest(struct story *c, uint32_t idle)
+{
+    uint32_t rate = bytes_per_second_between_sites(c);
+    expect(c, rate < 2 * idle, "a site sends less than twice %u B/s, not %u", idle, rate);
+    expect_converged_within(c, seconds(1));
+}
+
+static void expect_full_link(struct story *c)
+{
+    uint32_t rate = bytes_per_second_between_sites(c), width = sites.routes[0][1].bytes_per_second;
+    expect(c, rate > width, "a site sends more than the link's %u B/s, not %u", width, rate);
+}
+
+/* A link this narrow can also fill up without an outage. */
+STORY(a_link_with_little_headroom_stays_full)
+{
+    start(c, 10);
+    uint32_t idle = interrupt_narrow_link(c, 5, 2);
+    unsigned failures = times_told(c, everyone, HEARSAY_MEMBER_FAILED, nobody);
+    advance(c, seconds(300));
+    expect_full_link(c);
+    expect(c, times_told(c, everyone, HEARSAY_MEMBER_FAILED, nobody) > failures, "running members are still declared failed");
+
+    replace_link(c, 100 * idle); /* 20 times does not always end a congestion that has lasted this long */
+    advance(c, seconds(90));
+    expect_rest(c, idle);
+}
+
+static void without_final_probe(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    (void)c, (void)number;
+    o->final_probe = 0;
+}
+
+STORY(a_link_with_headroom_stays_full_without_final_probes)
+{
+    start_with(c, 16, without_final_probe);
+    (void)interrupt_narrow_link(c, 8, 20);
+    expect_full_link(c);
+}
+
+STORY(a_link_with_headroom_comes_to_rest_with_final_probes)
+{
+    start(c, 16);
+    expect_rest(c, interrupt_narrow_link(c, 8, 20));
+}
+
+int main(int argc, char **argv)
+{
+    return story_main(argc, argv);
+}
