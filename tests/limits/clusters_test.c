@@ -9,8 +9,6 @@
 #include <hearsay/cluster.h>
 #include <hearsay/lifecycle.h>
 
-#include <string.h>
-
 #define LONG_AWAY seconds(300)
 
 static void (*tell_story)(void *context, struct host *host, const struct hearsay_event *event);
@@ -190,7 +188,9 @@ static uint32_t bytes_per_second_between_sites(struct story *c)
 static void replace_link(struct story *c, uint32_t bytes_per_second)
 {
     sites.routes[0][1].bytes_per_second = sites.routes[1][0].bytes_per_second = bytes_per_second;
-    memset(story_world(c)->route_queues, 0, sizeof story_world(c)->route_queues);
+    for (unsigned i = 0; i < 2; i++) {
+        story_world(c)->route_queues[i][1 - i].sent_until = story_world(c)->route_queues[i][1 - i].packets_until = 0;
+    }
 }
 
 /* Two sites of `size` hosts share a link with `headroom` times its idle traffic. Runs until two minutes after an outage.
