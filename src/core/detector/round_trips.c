@@ -9,10 +9,6 @@
 #include "core/detector/detector.h"
 
 #define EXTRA_PINGS_PER_ROUND 8
-#define CONGESTED_MEMBERS 2 /* one slow member may just have paused */
-#define CONGESTED_SUSPECTS 8
-#define CONGESTED_ROUNDS 20
-#define CONGESTED_ROUNDS_MAX 90 /* false alarms that outlast so much restraint have another cause */
 #define CLEARED_FALLS 4
 #define REMEASURE_ROUNDS 2 /* an extra ping in each round would double the idle traffic */
 #define HORIZON_ROUNDS 64  /* the farthest member is measured this often, since it may have come near */
@@ -28,7 +24,7 @@ static bool is_far(const struct turn *turn, uint32_t round_trip_us)
     return with_margin(round_trip_us) > turn_ms(detection_second_opinion_ms(turn->options));
 }
 
-static uint32_t longest_us(const struct path_delay *delay)
+uint32_t round_trips_longest_us(const struct path_delay *delay)
 {
     return delay->outlier_us > delay->usual_us ? delay->outlier_us : delay->usual_us;
 }
@@ -37,8 +33,8 @@ static uint64_t measured_far_us(const struct detector *d, const struct turn *tur
 {
     const struct path *path = paths_find(&d->paths, slot);
     uint32_t us = d->round_trips.horizon_us;
-    if (path != NULL && longest_us(&path->delay) > 0) {
-        us = longest_us(&path->delay);
+    if (path != NULL && round_trips_longest_us(&path->delay) > 0) {
+        us = round_trips_longest_us(&path->delay);
     }
 
     return is_far(turn, us) ? with_margin(us) : 0;
@@ -142,53 +138,6 @@ void round_trips_on_ack(struct detector *d, struct turn *turn, struct ping *ping
     }
 }
 
-static bool are_several_slow(const struct detector *d, const struct turn *turn)
-{
-    uint64_t timeout_us = turn_ms(turn->options->probe_timeout_ms);
-    if (d->round_trips.horizon_us <= timeout_us) {
-        return false;
-    }
-
-    uint32_t slow = 0;
-    for (uint32_t i = 0; i < d->paths.count && slow < CONGESTED_MEMBERS; i++) {
-        const struct path *path = &d->paths.list[i];
-        slow += longest_us(&path->delay) > timeout_us && members_is_living(d->members, path->slot);
-    }
-    return slow == CONGESTED_MEMBERS;
-}
-
-/* A full link may let too few acks through to measure it. So amid many suspicions, one late ack is enough, even an earlier one. */
-void round_trips_on_false_alarm(struct detector *d, const struct turn *turn)
-{
-    struct round_trips *r = &d->round_trips;
-    bool has_sign = round_trips_are_congested(d, turn) || r->horizon_us > turn_ms(turn->options->probe_timeout_ms);
-    bool is_storm = has_sign && d->membership->suspicions.count >= CONGESTED_SUSPECTS;
-    if (!is_storm && !are_several_slow(d, turn)) {
-        return;
-    }
-
-    /* It is a new congestion only if the probes have had time to find dead members since the last. */
-    uint64_t span_us = CONGESTED_ROUNDS * turn_ms(turn->options->probe_interval_ms);
-    if (r->congested_until == 0 || turn->now >= r->congested_until + span_us) {
-        r->congested_since = turn->now;
-    }
-    r->congested_until = turn->now + span_us;
-}
-
-bool round_trips_are_congested(const struct detector *d, const struct turn *turn)
-{
-    const struct round_trips *r = &d->round_trips;
-    return turn->now < r->congested_until &&
-           turn->now - r->congested_since < CONGESTED_ROUNDS_MAX * turn_ms(turn->options->probe_interval_ms);
-}
-
-bool round_trips_explain_loss(const struct detector *d, const struct turn *turn, uint32_t slot)
-{
-    const struct path *path = paths_find(&d->paths, slot);
-    bool is_quick = path != NULL && path->delay.usual_us > 0 && longest_us(&path->delay) <= turn_ms(turn->options->probe_timeout_ms);
-    return round_trips_are_congested(d, turn) && !is_quick;
-}
-
 void round_trips_on_round(struct detector *d, struct turn *turn)
 {
     struct round_trips *r = &d->round_trips;
@@ -202,7 +151,7 @@ void round_trips_on_round(struct detector *d, struct turn *turn)
             path->delay.outlier_us = 0;
         }
 
-        uint32_t us = longest_us(&path->delay);
+        uint32_t us = round_trips_longest_us(&path->delay);
         if (!is_far(turn, us) && !was_anybody_far) {
             path->delay.usual_us = 0;
         } else if (is_far(turn, us) && us > r->horizon_us && members_is_living(d->members, path->slot)) {

@@ -13,15 +13,15 @@
 #include "core/detector/ping_table.h"
 
 struct detector;
+struct path_delay;
 
 struct round_trips {
     uint32_t rounds;
-    uint32_t extra_pings;                      /* in this round */
-    uint32_t horizon_us;                       /* 0 = nobody is far */
-    uint32_t remeasured;                       /* 1 + the slot of the farthest member, if we have just pinged it */
-    uint32_t falls;                            /* samples that were much shorter than usual, since the last much longer one */
-    uint64_t explains_until;                   /* the horizon has just grown, so until then we put suspicions down to distance */
-    uint64_t congested_since, congested_until; /* see round_trips_are_congested */
+    uint32_t extra_pings;    /* in this round */
+    uint32_t horizon_us;     /* 0 = nobody is far */
+    uint32_t remeasured;     /* 1 + the slot of the farthest member, if we have just pinged it */
+    uint32_t falls;          /* samples that were much shorter than usual, since the last much longer one */
+    uint64_t explains_until; /* the horizon has just grown, so until then we put suspicions down to distance */
 };
 
 /* Marks the ping that has just left with this sequence, so that its ack measures the round trip. */
@@ -31,14 +31,9 @@ void round_trips_on_suspicion(struct detector *d, struct turn *turn, uint32_t sl
 /* The target itself has answered this ping, however late. */
 void round_trips_on_ack(struct detector *d, struct turn *turn, struct ping *ping);
 void round_trips_on_round(struct detector *d, struct turn *turn);
-/* A suspect has turned out to be alive. */
-void round_trips_on_false_alarm(struct detector *d, const struct turn *turn);
-/* Has there lately been a false alarm while members answered later than probe_timeout_ms? A queue is then probably full. Sweeps and
- * surveys answer lost pings with more pings, and would keep it full, so they pause. */
-bool round_trips_are_congested(const struct detector *d, const struct turn *turn);
-/* May a full link have lost the probe of this member? Not if it is known to answer quickly. */
-bool round_trips_explain_loss(const struct detector *d, const struct turn *turn, uint32_t slot);
 
+/* The longest recent round trip of a path, even if it is not confirmed yet. */
+uint32_t round_trips_longest_us(const struct path_delay *delay);
 /* How long an answer of this member may take, judged by distance alone; 0 if it is near. MEMBERS_NONE: of any member. */
 uint64_t round_trips_far_us(const struct detector *d, const struct turn *turn, uint32_t slot);
 /* The same, but at least probe_timeout_ms. */

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Decides from false alarms and measured round trips (round_trips.h) whether a link is full, and for how long the node holds back.
+ */
+#include "core/detector/congestion.h"
+
+#include "core/detector/detector.h"
+
+#define CONGESTED_MEMBERS 2 /* one slow member may just have paused */
+#define CONGESTED_SUSPECTS 8
+#define CONGESTED_ROUNDS 20
+#define CONGESTED_ROUNDS_MAX 90 /* false alarms that outlast so much restraint have another cause */
+
+static bool are_several_slow(const struct detector *d, const struct turn *turn)
+{
+    uint64_t timeout_us = turn_ms(turn->options->probe_timeout_ms);
+    if (d->round_trips.horizon_us <= timeout_us) {
+        return false;
+    }
+
+    uint32_t slow = 0;
+    for (uint32_t i = 0; i < d->paths.count && slow < CONGESTED_MEMBERS; i++) {
+        const struct path *path = &d->paths.list[i];
+        slow += round_trips_longest_us(&path->delay) > timeout_us && members_is_living(d->members, path->slot);
+    }
+    return slow == CONGESTED_MEMBERS;
+}
+
+/* A full link may let too few acks through to measure it. So amid many suspicions, one late ack is enough, even an earlier one. */
+void congestion_on_false_alarm(struct detector *d, const struct turn *turn)
+{
+    struct congestion *c = &d->congestion;
+    bool has_sign = congestion_holds(d, turn) || d->round_trips.horizon_us > turn_ms(turn->options->probe_timeout_ms);
+    bool is_storm = has_sign && d->membership->suspicions.count >= CONGESTED_SUSPECTS;
+    if (!is_storm && !are_several_slow(d, turn)) {
+        return;
+    }
+
+    /* It is a new congestion only if the probes have had time to find dead members since the last. */
+    uint64_t span_us = CONGESTED_ROUNDS * turn_ms(turn->options->probe_interval_ms);
+    if (c->until == 0 || turn->now >= c->until + span_us) {
+        c->since = turn->now;
+    }
+    c->until = turn->now + span_us;
+}
+
+bool congestion_holds(const struct detector *d, const struct turn *turn)
+{
+    const struct congestion *c = &d->congestion;
+    return turn->now < c->until && turn->now - c->since < CONGESTED_ROUNDS_MAX * turn_ms(turn->options->probe_interval_ms);
+}
+
+bool congestion_explains_loss(const struct detector *d, const struct turn *turn, uint32_t slot)
+{
+    const struct path *path = paths_find(&d->paths, slot);
+    bool is_quick =
+        path != NULL && path->delay.usual_us > 0 && round_trips_longest_us(&path->delay) <= turn_ms(turn->options->probe_timeout_ms);
+    return congestion_holds(d, turn) && !is_quick;
+}
