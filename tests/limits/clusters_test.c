@@ -233,7 +233,7 @@ STORY(a_link_with_little_headroom_stays_full)
     expect_full_link(c);
     expect(c, times_told(c, everyone, HEARSAY_MEMBER_FAILED, nobody) > failures, "running members are still declared failed");
 
-    replace_link(c, 100 * idle); /* 20 times does not always end a congestion that has lasted this long */
+    replace_link(c, 20 * idle);
     advance(c, seconds(90));
     expect_rest(c, idle);
 }

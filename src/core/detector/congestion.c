@@ -9,7 +9,7 @@
 #define CONGESTED_MEMBERS 2 /* one slow member may just have paused */
 #define CONGESTED_SUSPECTS 8
 #define CONGESTED_ROUNDS 20
-#define CONGESTED_ROUNDS_MAX 90 /* false alarms that outlast so much restraint have another cause */
+#define CONGESTED_ROUNDS_MAX 90 /* then the restraint pauses, so that it cannot hide a failure for ever */
 
 static bool are_several_slow(const struct detector *d, const struct turn *turn)
 {
@@ -41,13 +41,14 @@ void congestion_on_false_alarm(struct detector *d, const struct turn *turn)
     if (c->until == 0 || turn->now >= c->until + span_us) {
         c->since = turn->now;
     }
-    c->until = turn->now + span_us;
+
+    uint64_t latest = c->since + CONGESTED_ROUNDS_MAX * turn_ms(turn->options->probe_interval_ms);
+    c->until = turn->now + span_us < latest ? turn->now + span_us : latest;
 }
 
 bool congestion_holds(const struct detector *d, const struct turn *turn)
 {
-    const struct congestion *c = &d->congestion;
-    return turn->now < c->until && turn->now - c->since < CONGESTED_ROUNDS_MAX * turn_ms(turn->options->probe_interval_ms);
+    return turn->now < d->congestion.until;
 }
 
 bool congestion_explains_loss(const struct detector *d, const struct turn *turn, uint32_t slot)
