@@ -2,5 +2,9 @@
 
 foreach topic : ['clusters', 'events', 'store']
   test('limits ' + topic, executable('limits_' + topic + '_test', topic + '_test.c', dependencies : [stories, core_inside], override_options : test_options),
-    suite : ['story', 'ci'], timeout : 300)
+    suite : ['limits', 'ci'], timeout : 300)
 endforeach
+
+if mhd_dep.found()
+  test('limits vpn job', files('vpn_job.py'), args : program, depends : [program, http_module], timeout : 300, suite : ['limits', 'long'])
+endif
