@@ -22,7 +22,16 @@ STORY(leaving_is_first_an_intent)
 {
     start(c, 5);
     leave(c, n3);
-    expect_sees_within(c, seconds(3), n1, n3, LEAVING);
+    advance(c, ms(1));
+
+    /* Only the first hop is certain. Any other member may get the intent and the goodbye in one round of gossip. */
+    unsigned warned = 0;
+    for (unsigned i = 1; i <= 5; i++) {
+        struct hearsay_member member;
+        warned += i != 3 && hearsay_find_member(host_of(c, n(i))->node, "n3", &member) && member.status == LEAVING;
+    }
+    expect(c, warned > 0, "a member shows n3 as leaving");
+
     expect_sees_within(c, seconds(10), except(n3), n3, LEFT);
     struct hearsay_cause cause = last_cause(c, n1, HEARSAY_MEMBER_LEAVE, n3);
     expect(c, cause.reason == HEARSAY_BECAUSE_SAID_GOODBYE, "it said goodbye itself");

@@ -1115,7 +1115,9 @@ static void expect_complete_within(struct story *c, span time, nodes who)
 static void write_until_shown(struct story *c, nodes who, const char *prefix, unsigned count, bool deletes)
 {
     char key[32];
+    span began = time_of(c);
     for (bool is_done = false; !is_done; advance(c, seconds(2))) {
+        expect(c, time_of(c) < began + seconds(3600), "the writes show within an hour");
         is_done = true;
         for (unsigned i = 0; i < count; i++) {
             (void)snprintf(key, sizeof key, "%s%u", prefix, i);
@@ -1533,6 +1535,19 @@ STORY(clocks_that_leap_by_a_year_let_no_delete_be_forgotten)
     expect_equal_within(c, seconds(60), 1, 3);
     expect(c, !has(c, n3, "token0", NULL), "the key stays deleted");
     disk_deinit(&snapshot);
+}
+
+STORY(clocks_that_leap_by_a_year_pause_the_purge)
+{
+    start_with(c, 3, with_short_grace);
+    write_until_shown(c, n1, "token", 1, false);
+    write_until_shown(c, n1, "token", 1, true);
+    for (unsigned i = 1; i <= 3; i++) {
+        put_clock_ahead(c, n(i), 365 * DAY_MS);
+    }
+
+    advance(c, seconds(900));
+    expect(c, store_of(c, n1).tombstones == 1, "the tombstone stays");
 }
 
 STORY(a_restored_disk_keeps_its_keys_beside_new_disks_that_were_born_under_an_old_clock)
