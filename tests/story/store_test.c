@@ -1158,6 +1158,43 @@ STORY(two_empty_nodes_that_are_equal_lack_entries_until_they_have_those_of_the_t
     expect_complete_within(c, seconds(1), n2);
 }
 
+STORY(two_empty_nodes_that_meet_their_source_late_are_unready_until_they_have_all)
+{
+    start_with(c, 1, with_slow_repair);
+    put_many(c, n1, "k", 1000);
+    start_apart_with(c, 2, with_slow_repair);
+    join(c, n2, n3);
+    advance(c, seconds(70));
+
+    join(c, n2 | n3, n1);
+    advance(c, seconds(1));
+    for (span began = time_of(c); store_of(c, n2).entries < 1000 && time_of(c) < began + seconds(300); advance(c, ms(20))) {
+        expect(c, !store_of(c, n2).is_synchronised, "n2 is not ready with %" PRIu64 " entries", store_of(c, n2).entries);
+    }
+    expect_complete_within(c, seconds(1), n2);
+}
+
+STORY(repairs_by_hand_from_all_sides_do_not_stall_a_throttled_node)
+{
+    start_with(c, 8, with_slow_repair);
+    put_many(c, n1, "k", 200);
+    expect_equal_within(c, seconds(120), 1, 8);
+    cut(c, n8, everyone);
+    put_many(c, n1, "missed", 200);
+    advance(c, seconds(60));
+    mend(c);
+    expect_converged_within(c, seconds(30));
+
+    for (unsigned i = 1; i <= 7; i++) {
+        struct host *host = host_of(c, n(i));
+        for (span began = time_of(c); hearsay_repair(host->node, host_now(host), "n8", NULL) != HEARSAY_OK; advance(c, ms(10))) {
+            expect(c, time_of(c) < began + seconds(30), "it learns that n8 holds the store");
+        }
+        host_drain(host);
+    }
+    expect_equal_within(c, seconds(300), 1, 8);
+}
+
 STORY(a_node_still_lacks_entries_when_its_source_has_failed)
 {
     start_with(c, 1, with_slow_repair);

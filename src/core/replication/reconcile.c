@@ -226,7 +226,9 @@ static void transmit(struct session *s, struct turn *turn, struct question *a)
     s->bytes += a->size;
     peers_count(repair->peers, s->peer, (struct peer_traffic){.bytes_out = a->size});
     turn->counters->repair_bytes_out += a->size;
-    pace_charge(&repair->exchange->pace, turn, a->size, 0);
+    if (a->attempts == 1) { /* repeats do not wait for the pace, so their debt could grow without end */
+        pace_charge(&repair->exchange->pace, turn, a->size, 0);
+    }
 }
 
 static void dial(struct session *s, struct turn *turn)
