@@ -54,7 +54,7 @@ STORY(a_node_learns_of_lives_that_began_and_ended_while_it_was_cut_off)
     start_apart(c, 2);
     cut(c, n4, everyone);
     join(c, n5 | n6, n1);
-    expect_sees_within(c, seconds(1), n2, n5 | n6, ALIVE);
+    expect_sees_within(c, seconds(5), n1 | n2 | n3, n5 | n6, ALIVE); /* with n4 cut off, gossip can miss one, and repair tells it */
     advance(c, ms(500));
     crash(c, n5);
     leave(c, n6);
