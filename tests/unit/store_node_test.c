@@ -591,6 +591,32 @@ static void a_purge_line_goes_to_the_disk_at_once(void **state)
     assert_in_range(h->empty, 6, 9);
 }
 
+/* An expired key gets no lasting marker, so no entry takes the line along. */
+static void a_purge_line_needs_no_marker_to_reach_the_disk(void **state)
+{
+    struct host *h = *state;
+    hearsay_destroy(h->node);
+    h->options.store_durable = 1;
+    h->options.tombstone_grace_ms = 1000;
+    h->options.forget_after_ms = 600000;
+    begin(h);
+    hearsay_set_wall_clock(h->node, h->now, NOON + h->now / 1000);
+    for (unsigned s = 0; s < 700; s++) { /* a lone node first waits for absent members */
+        wait(h, SECOND);
+    }
+    assert_int_equal(hearsay_put(h->node, h->now, bytes_of("k", 1), bytes_of("v", 1), 1000, 1, NULL), HEARSAY_OK);
+    drain(h);
+
+    struct hearsay_store_stats stats = {.entries = 1};
+    for (unsigned s = 0; s < 400 && stats.entries + stats.tombstones > 0; s++) {
+        wait(h, SECOND);
+        hearsay_get_store_stats(h->node, &stats);
+    }
+    assert_int_equal(stats.tombstones, 0);
+    assert_int_equal(h->purge, stats.purge_hlc);
+    assert_int_equal(h->empty, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -607,6 +633,7 @@ int main(void)
         HOST(a_prefix_lists_its_keys_in_order),
         HOST(a_watcher_sees_changes_and_knows_when_it_missed_some),
         HOST(a_purge_line_goes_to_the_disk_at_once),
+        HOST(a_purge_line_needs_no_marker_to_reach_the_disk),
         HOST(any_single_allocation_may_fail),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
