@@ -144,6 +144,20 @@ STORY(who_failed_and_who_left_are_reaped_each_in_its_time)
     expect(c, times_told(c, from_to(1, 4), HEARSAY_MEMBER_REAP, nobody) == 8, "each of four reaps two, once");
 }
 
+STORY(a_member_that_saw_a_leave_late_does_not_bring_it_back_after_the_reap)
+{
+    start_with(c, 4, with_short_memories);
+    freeze(c, n3);
+    leave(c, n4);
+    advance(c, seconds(20));
+    thaw(c, n3);
+    expect_sees_within(c, seconds(30), except(n4), n4, LEFT);
+    switch_off(c, n4);
+
+    expect_sees_within(c, seconds(320), n1, n4, NONE);
+    expect_never_sees_for(c, seconds(30), n1, n4, LEFT);
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);
