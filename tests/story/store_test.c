@@ -1433,7 +1433,8 @@ STORY(twenty_nodes_whose_clocks_jump_together_trust_them_again_within_seconds)
 /* A simulated disk refuses a write now and then. */
 static void put_until_shown(struct story *c, nodes who, const char *key, const char *value)
 {
-    for (; !has(c, who, key, value); advance(c, seconds(0.1))) {
+    for (span began = time_of(c); !has(c, who, key, value); advance(c, seconds(0.1))) {
+        expect(c, time_of(c) < began + seconds(3600), "the write shows within an hour");
         put(c, who, key, value);
     }
 }

@@ -439,7 +439,6 @@ static void share_fill(struct session *from, struct turn *turn, uint32_t peer)
     advance(s, turn);
 }
 
-/* The first questions. */
 static void begin(struct session *s, struct turn *turn, const struct store_message_beacon *beacon)
 {
     if (reconcile_must_fill(s->repair, beacon)) {
