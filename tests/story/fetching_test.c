@@ -161,7 +161,7 @@ STORY(two_stalled_holders_are_not_asked_in_turn_again_and_again)
     start_on(c, 3, with_store, ms(1), FAST);
     freeze(c, n3);
     write_values(c, n1, 0, 1, MEDIUM);
-    advance(c, ms(1500));
+    advance(c, ms(900)); /* too short for a suspicion, after which the holders would hang up on n3 */
 
     double before = bytes_sent_by(c, n1) + bytes_sent_by(c, n2);
     freeze(c, n1 | n2);
