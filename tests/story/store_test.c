@@ -1158,20 +1158,32 @@ STORY(two_empty_nodes_that_are_equal_lack_entries_until_they_have_those_of_the_t
     expect_complete_within(c, seconds(1), n2);
 }
 
-STORY(two_empty_nodes_that_meet_their_source_late_are_unready_until_they_have_all)
+static void meet_the_source_late(struct story *c, unsigned own_keys)
 {
     start_with(c, 1, with_slow_repair);
     put_many(c, n1, "k", 1000);
     start_apart_with(c, 2, with_slow_repair);
     join(c, n2, n3);
+    put_many(c, n2, "own", own_keys);
     advance(c, seconds(70));
 
     join(c, n2 | n3, n1);
     advance(c, seconds(1));
-    for (span began = time_of(c); store_of(c, n2).entries < 1000 && time_of(c) < began + seconds(300); advance(c, ms(20))) {
+    for (span until = time_of(c) + seconds(300); store_of(c, n2).entries < 1000 + own_keys && time_of(c) < until; advance(c, ms(20))) {
         expect(c, !store_of(c, n2).is_synchronised, "n2 is not ready with %" PRIu64 " entries", store_of(c, n2).entries);
     }
+}
+
+STORY(two_empty_nodes_that_meet_their_source_late_are_unready_until_they_have_all)
+{
+    meet_the_source_late(c, 0);
     expect_complete_within(c, seconds(1), n2);
+}
+
+STORY(a_key_of_their_own_does_not_make_two_nodes_ready_during_their_first_copy)
+{
+    meet_the_source_late(c, 1);
+    expect_complete_within(c, seconds(60), n2); /* the throttled repair must also take its key to n1 */
 }
 
 STORY(repairs_by_hand_from_all_sides_do_not_stall_a_throttled_node)
