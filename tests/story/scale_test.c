@@ -57,6 +57,22 @@ STORY(in_a_small_cluster_the_first_suspicion_of_a_mass_failure_starts_the_sweep)
     expect_sees_within(c, ms(2100), from_to(1, 5), from_to(6, 9), SUSPECT);
 }
 
+STORY(among_few_members_only_a_lasting_suspicion_starts_the_sweep)
+{
+    start(c, 8);
+    advance(c, seconds(20));
+    switch_off(c, from_to(5, 8));
+    uint64_t before = 0;
+    while (times_told(c, everyone, HEARSAY_MEMBER_SUSPECT, nobody) == 0) {
+        before = packets_of(c, 4);
+        advance(c, ms(0.5));
+    }
+
+    uint64_t sent = packets_of(c, 4) - before, accusers = times_told(c, everyone, HEARSAY_MEMBER_SUSPECT, nobody);
+    expect(c, sent < accusers * 3 * 7, "no accuser pings all others on each ring, but %llu packets have left", (unsigned long long)sent);
+    expect_sees_within(c, seconds(17), from_to(1, 4), from_to(5, 8), DEAD);
+}
+
 STORY(halves_look_for_each_other_as_soon_as_they_have_parted)
 {
     start_calm(c, NULL);

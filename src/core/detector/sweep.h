@@ -7,7 +7,7 @@
  *
  * Differs: in memberlist each suspicion and each confirmation waits for a random probe.
  *
- * A cluster of up to 32 members sweeps sooner and walks further: see suspicions_needed and answers_needed in sweep.c.
+ * A cluster of up to 32 members needs fewer suspicions and walks further: see suspicions_needed and answers_needed in sweep.c.
  */
 #ifndef HEARSAY_DETECTOR_SWEEP_H
 #define HEARSAY_DETECTOR_SWEEP_H
