@@ -40,6 +40,15 @@ static uint64_t bytes_sent(const struct cluster *cluster)
     return bytes;
 }
 
+static uint64_t stream_bytes_sent(const struct cluster *cluster)
+{
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < cluster->count; i++) {
+        bytes += cluster->seats[i]->host->traffic.stream_bytes_out;
+    }
+    return bytes;
+}
+
 static uint64_t measure_rate(struct cluster *cluster, uint32_t seconds)
 {
     uint64_t before = bytes_sent(cluster);
@@ -92,8 +101,15 @@ void congestion_expect_idle(struct cluster *cluster, struct checkers *checkers)
     start_twin(&twin, cluster, checkers);
     cluster_destroy(twin.cluster);
 
-    uint64_t rate = UINT64_MAX;
+    uint64_t rate = UINT64_MAX, stream_rate = 0;
     for (uint32_t waited_s = 0; waited_s <= RECOVERY_S && rate >= 2 * twin.idle_rate; waited_s += WINDOW_S) {
+        uint64_t before = stream_bytes_sent(cluster);
+        rate = measure_rate(cluster, WINDOW_S);
+        stream_rate = (stream_bytes_sent(cluster) - before) / WINDOW_S;
+        checkers_look(checkers);
+    }
+
+    if (checkers_exempt(checkers, EXEMPT_STATE_SYNC, rate >= 2 * twin.idle_rate && rate < 2 * twin.idle_rate + stream_rate)) {
         rate = measure_rate(cluster, WINDOW_S);
         checkers_look(checkers);
     }
