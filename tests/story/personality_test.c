@@ -101,6 +101,29 @@ STORY(strict_memberlist_nodes_do_what_memberlist_does)
     expect(c, counters_of(c, n1)->pauses == 0, "nothing of our own is on");
 }
 
+/* A member that returns can spend all copies of its refutation on acks to relays that hold it for dead. */
+STORY(a_strict_relay_believes_the_refutation_behind_an_ack)
+{
+    start_with(c, 3, strict);
+    crash(c, n3);
+    expect_sees_within(c, seconds(40), n1 | n2, n3, DEAD);
+    advance(c, seconds(5));
+
+    cut(c, n1, n2 | n3);
+    restart(c, n3);
+    join(c, n3, n2);
+    expect_joined_within(c, seconds(1), n3);
+    mend(c);
+
+    struct host *relay = host_of(c, n1);
+    struct hearsay_address asker = world_address(host_of(c, n2)->place);
+    /* An indirect ping for n3 at 10.0.0.3:7946. */
+    static const char request[] = "\1\x84\xa5SeqNo\1\xa6Target\xa4\12\0\0\3\xa4Port\xcd\x1f\x0a\xa4Node\xa2n3";
+    hearsay_receive_packet(relay->node, host_now(relay), &asker, request, sizeof request - 1);
+    host_drain(relay);
+    expect_sees_within(c, ms(5), n1, n3, ALIVE);
+}
+
 STORY(a_strict_nodes_partition_stays_parted_as_memberlists_does)
 {
     start_with(c, 6, strict);

@@ -153,7 +153,7 @@ bool acks_on_ack(struct arrival *a, const struct message_ack *ack)
     }
 
     enum ack_origin origin = route_ack(a, ping, ack);
-    return origin == ACK_AWAITED || (origin == ACK_UNEXPECTED && (is_from_member || believes_anybody));
+    return believes_anybody || origin == ACK_AWAITED || (origin == ACK_UNEXPECTED && is_from_member);
 }
 
 bool acks_on_nack(struct arrival *a, uint32_t sequence)
