@@ -18,6 +18,7 @@
 #define WINDOW_S 10U
 #define OUTAGE_S 30U
 #define RECOVERY_S 60U
+#define SYNCS_S 150U               /* at 5 % loss, up to half of the windows contain a full state sync */
 #define EXCHANGE_MEMBER_BYTES 400U /* both lists, with room for other traffic */
 
 struct twin {
@@ -101,16 +102,16 @@ void congestion_expect_idle(struct cluster *cluster, struct checkers *checkers)
     start_twin(&twin, cluster, checkers);
     cluster_destroy(twin.cluster);
 
-    uint64_t rate = UINT64_MAX, stream_rate = 0;
-    for (uint32_t waited_s = 0; waited_s <= RECOVERY_S && rate >= 2 * twin.idle_rate; waited_s += WINDOW_S) {
+    uint64_t rate = UINT64_MAX;
+    bool may_be_sync = false;
+    for (uint32_t waited_s = 0; rate >= 2 * twin.idle_rate; waited_s += WINDOW_S) {
+        if (waited_s > RECOVERY_S && !checkers_exempt(checkers, EXEMPT_STATE_SYNC, may_be_sync && waited_s <= SYNCS_S)) {
+            break;
+        }
+
         uint64_t before = stream_bytes_sent(cluster);
         rate = measure_rate(cluster, WINDOW_S);
-        stream_rate = (stream_bytes_sent(cluster) - before) / WINDOW_S;
-        checkers_look(checkers);
-    }
-
-    if (checkers_exempt(checkers, EXEMPT_STATE_SYNC, rate >= 2 * twin.idle_rate && rate < 2 * twin.idle_rate + stream_rate)) {
-        rate = measure_rate(cluster, WINDOW_S);
+        may_be_sync = cluster->options.world.link.loss > 0 && rate < 2 * twin.idle_rate + (stream_bytes_sent(cluster) - before) / WINDOW_S;
         checkers_look(checkers);
     }
 
