@@ -291,6 +291,42 @@ STORY(a_heavy_flow_keeps_repeats_that_carry_a_number)
     expect(c, arrived == REPEATS, "all repeats arrive (%u do)", arrived);
 }
 
+static void uncompressed(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    plain(c, options, number);
+    options->compression = 0;
+}
+
+/* Returns how many messages n2 gets in five minutes. */
+static unsigned hear_burst(struct story *c, unsigned first, unsigned count)
+{
+    unsigned before = times_told(c, n2, HEARSAY_MESSAGE, nobody);
+    for (unsigned i = first; i < first + count; i++) {
+        char text[801];
+        (void)snprintf(text, sizeof text, "%800u", i);
+        broadcast_message(c, n1, text);
+    }
+
+    advance(c, seconds(300));
+    return times_told(c, n2, HEARSAY_MESSAGE, nobody) - before;
+}
+
+/* It happens if n2 does not probe n1 while that link is full, and so keeps its fast pace. */
+STORY(a_slow_senders_burst_arrives_twice)
+{
+    static const struct link slow = {.latency_us = 1000, .bytes_per_second = 32000};
+    start_with(c, 5, uncompressed);
+    host_of(c, n1)->link = &slow;
+    host_of(c, n1)->link_way = WAY_OUT;
+
+    unsigned heard = 0;
+    for (unsigned attempt = 0; attempt < 30 && heard <= 600; attempt++) {
+        heard = hear_burst(c, 600 * attempt, 600);
+    }
+    expect(c, heard > 600, "n2 hears more than the 600 messages of a burst, not %u", heard);
+    expect(c, hear_burst(c, 0, 0) == 0, "the burst has died out");
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);

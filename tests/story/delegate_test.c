@@ -155,6 +155,19 @@ STORY(a_burst_arrives_once_over_slow_links)
     expect_each_once(c, 600);
 }
 
+/* Its probes still succeed, so only the delay of their acks shows that its link is full. */
+STORY(a_sender_on_a_slow_link_does_not_lose_its_burst)
+{
+    static const struct link slow = {.latency_us = 1000, .bytes_per_second = 32000};
+    begin(c, 5, without_compression);
+    host_of(c, n1)->link = &slow;
+    host_of(c, n1)->link_way = WAY_OUT;
+
+    send_numbers(c, n1, 0, 150, 800);
+    expect_silence_after(c, seconds(60));
+    expect_each_once(c, 150);
+}
+
 static void with_short_queue(struct story *c, struct hearsay_options *o, unsigned number)
 {
     plain(c, o, number);

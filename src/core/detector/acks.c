@@ -150,6 +150,9 @@ bool acks_on_ack(struct arrival *a, const struct message_ack *ack)
     if (is_from_target(a, &ping, ack->sequence)) {
         is_from_member = ping.purpose != PING_RELAYED && members_is_living(d->members, ping.slot);
         round_trips_on_ack(d, a->turn, entry);
+        if (a->turn->now - ping.sent_at > turn_ms(a->turn->options->probe_timeout_ms)) {
+            d->membership->late_ack_at = a->turn->now;
+        }
     }
 
     enum ack_origin origin = route_ack(a, ping, ack);
