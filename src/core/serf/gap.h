@@ -15,7 +15,7 @@
 /* The search starts anew whenever the sender's next number advances. */
 struct gap {
     uint64_t ask_at;       /* 0 = nothing is missing */
-    uint64_t since;        /* when the search began, or when an answer last offered the message */
+    uint64_t since;        /* when the search began or got its first answer, or when an answer last offered the message */
     uint64_t last_call_at; /* 0 = there was none */
     uint64_t kept_from;    /* the lowest number still held by a member that has dropped the message; 0 = no member has dropped it */
     int64_t gone_at;       /* host time by which the number before kept_from was sent */
