@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Limits of events, reliable messages and broadcasts: a sender that restarts with a wrong wall clock, a message that is under way during
- * a long suspension, and repeats in a heavy flow of broadcasts. Each limit also has a story in which the same setup works.
+ * Limits of events, reliable messages and broadcasts under wrong wall clocks, outages, long suspensions, heavy flows and slow links. Most
+ * limits also have a story in which the same setup works.
  *
  * n1 is always the sender. It keeps an event journal, as an agent with a data directory does.
  */
@@ -180,6 +180,41 @@ STORY(a_member_that_remembers_the_sender_protects_a_newcomer)
     expect_heard_times(c, n3, "before", 0);
 }
 
+/* ---- the search for a missing event ---- */
+
+/* Only n1 and n2 have the first event, and both are out of reach when n3 asks for it. n4 answers that it lacks the event too. */
+static void search_during_an_outage(struct story *c, span outage)
+{
+    start(c, 4);
+    advance(c, seconds(10));
+    cut(c, n1 | n2, n3 | n4);
+    send_event(c, n1, "first", "");
+    advance(c, seconds(2));
+
+    mend(c);
+    cut_one_way(c, n3 | n4, n1 | n2);
+    send_event(c, n1, "second", "");
+    advance(c, seconds(3));
+
+    cut(c, n3, everyone);
+    advance(c, outage);
+    mend(c);
+    expect_heard_within(c, seconds(60), n3, "second");
+}
+
+STORY(a_long_outage_ends_the_search_for_an_event)
+{
+    search_during_an_outage(c, seconds(60));
+    expect_heard_times(c, n3, "first", 0);
+    expect(c, counters_of(c, n3)->events_lost == 1, "n3 reports the event as missed");
+}
+
+STORY(the_search_for_an_event_outlasts_a_short_outage)
+{
+    search_during_an_outage(c, seconds(2));
+    expect_heard_times(c, n3, "first", 1);
+}
+
 /* ---- reliable messages ---- */
 
 static void count_messages(void *context, struct host *host, const struct hearsay_event *event)
@@ -325,6 +360,41 @@ STORY(a_slow_senders_burst_arrives_twice)
     }
     expect(c, heard > 600, "n2 hears more than the 600 messages of a burst, not %u", heard);
     expect(c, hear_burst(c, 0, 0) == 0, "the burst has died out");
+}
+
+/* A simulated link drops what would wait for over a second, so no ack exceeds this timeout. */
+static void with_patient_probes(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    uncompressed(c, options, number);
+    options->probe_interval_ms = 5000;
+    options->probe_timeout_ms = 3000;
+}
+
+static void start_with_a_short_queue(struct story *c)
+{
+    static const struct link slow = {.latency_us = 1000, .bytes_per_second = 32000};
+    start_with(c, 5, with_patient_probes);
+    host_of(c, n1)->link = &slow;
+    host_of(c, n1)->link_way = WAY_OUT;
+}
+
+STORY(a_slow_link_with_a_short_queue_loses_part_of_a_burst)
+{
+    start_with_a_short_queue(c);
+
+    unsigned heard = hear_burst(c, 0, 600);
+    expect(c, heard < 540, "n2 misses over a tenth of 600 messages (it hears %u)", heard);
+}
+
+STORY(a_slow_link_with_a_short_queue_carries_small_bursts)
+{
+    start_with_a_short_queue(c);
+
+    unsigned heard = 0;
+    for (unsigned first = 0; first < 600; first += 10) {
+        heard += hear_burst(c, first, 10);
+    }
+    expect(c, heard >= 570, "n2 hears nearly all of 600 messages, not %u", heard); /* plain gossip misses a member now and then */
 }
 
 int main(int argc, char **argv)
