@@ -124,6 +124,30 @@ STORY(a_strict_relay_believes_the_refutation_behind_an_ack)
     expect_sees_within(c, ms(5), n1, n3, ALIVE);
 }
 
+static void without_extensions(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c, (void)number;
+    options->extensions = 0;
+}
+
+STORY(healing_without_extensions_admits_no_members_of_another_cluster)
+{
+    start_with(c, 5, without_extensions);
+    start_apart_with(c, 2, without_extensions);
+    join(c, n7, n6);
+    advance(c, seconds(10));
+    crash(c, n5);
+    advance(c, seconds(300));
+
+    restart(c, n5);
+    join(c, n5, n6);
+    for (unsigned i = 0; i < 400; i++) { /* so n5 always has rumours to add to its acks */
+        set_tag(c, n6 | n7, "role", i % 2 == 0 ? "web" : "db");
+        advance(c, ms(250));
+    }
+    expect_never_told(c, from_to(1, 4), HEARSAY_MEMBER_JOIN, n6 | n7);
+}
+
 STORY(a_strict_nodes_partition_stays_parted_as_memberlists_does)
 {
     start_with(c, 6, strict);

@@ -156,6 +156,9 @@ bool acks_on_ack(struct arrival *a, const struct message_ack *ack)
     }
 
     enum ack_origin origin = route_ack(a, ping, ack);
+    if (ping.purpose == PING_REJOIN) { /* the member may have joined another cluster; the exchange of lists will show that */
+        return false;
+    }
     return believes_anybody || origin == ACK_AWAITED || (origin == ACK_UNEXPECTED && is_from_member);
 }
 
