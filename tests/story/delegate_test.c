@@ -168,6 +168,20 @@ STORY(a_sender_on_a_slow_link_does_not_lose_its_burst)
     expect_each_once(c, 150);
 }
 
+STORY(a_brief_pause_during_a_burst_causes_no_duplicates)
+{
+    begin(c, 5, without_compression);
+    send_numbers(c, n1, 0, 600, 800);
+    advance(c, seconds(3));
+
+    freeze(c, n5);
+    advance(c, ms(900));
+    thaw(c, n5);
+
+    expect_silence_after(c, seconds(240));
+    expect_each_once(c, 600);
+}
+
 static void with_short_queue(struct story *c, struct hearsay_options *o, unsigned number)
 {
     plain(c, o, number);

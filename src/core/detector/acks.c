@@ -151,7 +151,8 @@ bool acks_on_ack(struct arrival *a, const struct message_ack *ack)
         is_from_member = ping.purpose != PING_RELAYED && members_is_living(d->members, ping.slot);
         round_trips_on_ack(d, a->turn, entry);
         if (a->turn->now - ping.sent_at > turn_ms(a->turn->options->probe_timeout_ms)) {
-            d->membership->late_ack_at = a->turn->now;
+            d->membership->late_acks_at[1] = d->membership->late_acks_at[0];
+            d->membership->late_acks_at[0] = a->turn->now;
         }
     }
 
