@@ -77,10 +77,10 @@ static uint64_t bytes_sent(struct story *c, nodes who)
 }
 
 /* The cluster grows from one size to the next. */
-static void grow_to(struct story *c, unsigned count)
+static void grow_to(struct story *c, unsigned count, amend_options *amend)
 {
     unsigned before = story_world(c)->host_count;
-    start_apart_with(c, count - before, with_store);
+    start_apart_with(c, count - before, amend);
     join(c, from_to(before + 1, count), n1);
     expect_converged_within(c, seconds(10));
     advance(c, seconds(30));
@@ -94,7 +94,7 @@ STORY(every_write_reaches_a_small_cluster_within_30_ms)
     unsigned written = 0;
     start_store(c, 1, with_store);
     for (unsigned s = 0; s < sizeof sizes / sizeof *sizes; s++) {
-        grow_to(c, sizes[s]);
+        grow_to(c, sizes[s], with_store);
         for (unsigned i = 0; i < 40; i++) {
             write_keys(c, n(1 + i % sizes[s]), written++, 1);
             expect_entries_within(c, ms(30), everyone, written);
@@ -166,7 +166,7 @@ STORY(a_burst_reaches_everybody_within_100_ms_and_for_five_times_its_bytes)
     start_store(c, 1, with_store);
     write_keys(c, n1, 0, written += 1000);
     for (unsigned s = 0; s < sizeof sizes / sizeof *sizes; s++) {
-        grow_to(c, sizes[s]);
+        grow_to(c, sizes[s], with_store);
         uint64_t before = bytes_sent(c, everyone);
         write_keys(c, n2, written, 1000);
         expect_entries_within(c, ms(100), everyone, written += 1000);
@@ -199,11 +199,18 @@ static void write_beside_silent(struct story *c, nodes writer, nodes silent)
     advance(c, seconds(10));
 }
 
+/* A round that overtakes the feeds moves some of the writes into datagrams, which do not pass over a silent successor. */
+static void with_rare_rounds(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->store_interval_ms = 3600000;
+}
+
 STORY(whichever_member_is_silent_the_others_get_a_burst_at_once)
 {
-    start_store(c, 3, with_store);
+    start_store(c, 3, with_rare_rounds);
     for (unsigned size = 4; size <= 5; size++) {
-        grow_to(c, size);
+        grow_to(c, size, with_rare_rounds);
         for (unsigned writer = 1; writer <= size; writer++) {
             for (unsigned step = 1; step < size; step++) {
                 write_beside_silent(c, n(writer), n(1 + (writer - 1 + step) % size));
