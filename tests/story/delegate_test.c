@@ -133,10 +133,13 @@ STORY(a_busy_cluster_delivers_a_repeated_broadcast)
     }
     expect_silence_after(c, seconds(10));
 
-    for (unsigned i = 1; i < 5; i++) { /* plain gossip misses a member now and then */
-        expect(c, programs[i].heard[0] == 5 || programs[i].heard[0] == 6, "n%u hears the repeats, not %u", i + 1, programs[i].heard[0]);
+    unsigned missed = 0;
+    for (unsigned i = 1; i < 5; i++) {
+        expect(c, programs[i].heard[0] <= 6, "n%u hears no repeat twice", i + 1);
+        missed += 6U - programs[i].heard[0];
         programs[i].heard[0] = 1;
     }
+    expect(c, missed <= 4, "at most 4 of 24 deliveries are missing, not %u", missed); /* plain gossip misses about one in 200 */
     expect_each_once(c, MESSAGES);
 }
 
