@@ -1442,6 +1442,43 @@ STORY(twenty_nodes_whose_clocks_jump_together_trust_them_again_within_seconds)
     }
 }
 
+STORY(twenty_busy_nodes_whose_clocks_step_back_together_trust_them_again_within_seconds)
+{
+    start_with(c, 20, with_store);
+    advance(c, seconds(30));
+    put_many(c, n1, "fresh", 100);
+    advance(c, ms(100));
+    for (unsigned i = 1; i <= 20; i++) {
+        put_clock_ahead(c, n(i), -3600000);
+    }
+
+    advance(c, seconds(15)); /* at first, the new readings look like datagrams that have waited */
+    for (unsigned i = 1; i <= 20; i++) {
+        expect(c, !store_of(c, n(i)).is_clock_astray, "n%u accepts writes again", i);
+    }
+}
+
+static void with_hourly_rounds(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->store_interval_ms = 3600000;
+}
+
+STORY(between_rare_rounds_pings_show_that_all_clocks_have_jumped)
+{
+    start_with(c, 3, with_hourly_rounds);
+    advance(c, seconds(130));
+    for (unsigned i = 1; i <= 3; i++) {
+        put_clock_ahead(c, n(i), 3600000);
+    }
+    expect(c, store_of(c, n1).is_clock_astray, "n1 refuses writes at first");
+
+    advance(c, seconds(30));
+    for (unsigned i = 1; i <= 3; i++) {
+        expect(c, !store_of(c, n(i)).is_clock_astray, "n%u accepts writes again", i);
+    }
+}
+
 /* A simulated disk refuses a write now and then. */
 static void put_until_shown(struct story *c, nodes who, const char *key, const char *value)
 {
