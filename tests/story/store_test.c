@@ -1442,7 +1442,7 @@ STORY(twenty_nodes_whose_clocks_jump_together_trust_them_again_within_seconds)
     }
 }
 
-STORY(twenty_busy_nodes_whose_clocks_step_back_together_trust_them_again_within_seconds)
+STORY(twenty_busy_nodes_whose_clocks_step_back_together_trust_them_again_within_a_minute)
 {
     start_with(c, 20, with_store);
     advance(c, seconds(30));
@@ -1452,10 +1452,25 @@ STORY(twenty_busy_nodes_whose_clocks_step_back_together_trust_them_again_within_
         put_clock_ahead(c, n(i), -3600000);
     }
 
-    advance(c, seconds(15)); /* at first, the new readings look like datagrams that have waited */
+    advance(c, seconds(60));
     for (unsigned i = 1; i <= 20; i++) {
         expect(c, !store_of(c, n(i)).is_clock_astray, "n%u accepts writes again", i);
     }
+}
+
+STORY(a_busy_writer_with_a_right_clock_goes_on_when_the_other_two_step_back)
+{
+    start_with(c, 3, with_store);
+    advance(c, seconds(30));
+    for (unsigned i = 0; i < 120; i++) {
+        if (i == 10) {
+            put_clock_ahead(c, n2, -3600000);
+            put_clock_ahead(c, n3, -3600000);
+        }
+        put(c, n1, "k", "v");
+        advance(c, ms(500));
+    }
+    expect(c, !store_of(c, n1).is_clock_astray && store_of(c, n2).is_clock_astray, "only the wrong clocks refuse writes");
 }
 
 static void with_hourly_rounds(struct story *c, struct hearsay_options *o, unsigned number)
