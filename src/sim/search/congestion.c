@@ -50,6 +50,16 @@ static uint64_t stream_bytes_sent(const struct cluster *cluster)
     return bytes;
 }
 
+static uint64_t failed_probes(const struct cluster *cluster)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < cluster->count; i++) {
+        const struct hearsay_node *node = cluster->seats[i]->host->node;
+        count += node == NULL ? 0 : hearsay_counters(node)->probes_failed;
+    }
+    return count;
+}
+
 static uint64_t measure_rate(struct cluster *cluster, uint32_t seconds)
 {
     uint64_t before = bytes_sent(cluster);
@@ -103,14 +113,16 @@ void congestion_expect_idle(struct cluster *cluster, struct checkers *checkers)
     cluster_destroy(twin.cluster);
 
     uint64_t rate = UINT64_MAX;
-    bool may_be_sync = false;
+    bool may_be_sync = false, has_lost_probe = false;
     for (uint32_t waited_s = 0; rate >= 2 * twin.idle_rate; waited_s += WINDOW_S) {
-        if (waited_s > RECOVERY_S && !checkers_exempt(checkers, EXEMPT_STATE_SYNC, may_be_sync && waited_s <= SYNCS_S)) {
+        if (waited_s > RECOVERY_S && !checkers_exempt(checkers, EXEMPT_STATE_SYNC, may_be_sync && waited_s <= SYNCS_S) &&
+            !checkers_exempt(checkers, EXEMPT_LOST_PROBE, has_lost_probe && waited_s <= RECOVERY_S + 2 * WINDOW_S)) {
             break;
         }
 
-        uint64_t before = stream_bytes_sent(cluster);
+        uint64_t before = stream_bytes_sent(cluster), failed_before = failed_probes(cluster);
         rate = measure_rate(cluster, WINDOW_S);
+        has_lost_probe = cluster->options.world.link.loss > 0 && failed_probes(cluster) > failed_before;
         may_be_sync = cluster->options.world.link.loss > 0 && rate < 2 * twin.idle_rate + (stream_bytes_sent(cluster) - before) / WINDOW_S;
         checkers_look(checkers);
     }
