@@ -7,4 +7,5 @@ endforeach
 
 if mhd_dep.found()
   test('limits vpn job', files('vpn_job.py'), args : program, depends : [program, http_module], timeout : 300, suite : ['limits', 'long'])
+  test('limits stranded serf', files('stranded_serf.py'), args : program, depends : [program, http_module], timeout : 400, suite : ['limits', 'long'])
 endif

@@ -153,8 +153,9 @@ def a_visitor_that_stays_does_not_keep_the_seed_from_its_lan(lab):
     a = in_both(lab, "a", 2)
     a.data.mkdir()
     (a.data / "own-address").write_bytes((SAMPLES / "own-address-borrowed").read_bytes())
-    a.start_with_data()
-    visitor = at_home(lab, "v", 9).start("--bind", "100.64.0.9", *join("100.64.0.2"))
+    patient = ("--set", "suspicion_mult=30")  # the visitor cannot reach w; tests/limits/stranded_serf.py shows what a verdict does
+    a.start_with_data(*patient)
+    visitor = at_home(lab, "v", 9).start("--bind", "100.64.0.9", *patient, *join("100.64.0.2"))
     expect_cluster({a: "100.64.0.2", visitor: "100.64.0.9"})
 
     w = lan_witness(lab, "-join", "192.168.1.2")
