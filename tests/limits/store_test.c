@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The limits of the store that doc/guarantees.md states: a change of the secret, a delete from a slow clock, more than 16 split clocks,
- * completeness during an import, and throttled repair over a long distance. Each story asserts that its fault occurs, and that the remedy
- * or the condition prevents it.
+ * clocks that are set back under load, completeness during an import, and throttled repair over a long distance. Each story asserts that
+ * its fault occurs, and that the remedy or the condition prevents it.
  *
  * Members wait a minute for an absent one instead of three days.
  */
@@ -203,6 +203,38 @@ STORY(sixteen_split_clocks_refuse_no_write)
 
     set_half_of_the_clocks(c, HOUR_MS);
     expect(c, count_refused_writes(c) == 0, "no write is refused");
+}
+
+/* All nodes write twice a second. */
+static unsigned count_refusals_of_busy_writers(struct story *c, unsigned for_seconds)
+{
+    unsigned refused = 0;
+    for (unsigned step = 0; step < 2 * for_seconds; step++) {
+        for (unsigned i = 1; i <= story_world(c)->host_count; i++) {
+            refused += put(c, n(i), KEY, 10) == HEARSAY_ERR_CLOCK_ASTRAY;
+        }
+        advance(c, ms(500));
+    }
+    return refused;
+}
+
+/* Whether a node stays behind is a matter of chance, so the clocks are set back until one does. */
+STORY(busy_writers_hide_from_a_node_that_all_clocks_were_set_back)
+{
+    start_with_key(c, 20);
+
+    unsigned refused = 0;
+    for (int hours = 1; hours <= 20 && refused == 0; hours++) {
+        for (unsigned i = 1; i <= 20; i++) {
+            host_set_clock_error(host_of(c, n(i)), -hours * (int64_t)HOUR_MS);
+        }
+        count_refusals_of_busy_writers(c, 120);
+        refused = count_refusals_of_busy_writers(c, 1);
+    }
+    expect(c, refused > 0, "a node still refuses writes after two minutes");
+
+    advance(c, seconds(60));
+    expect(c, count_refusals_of_busy_writers(c, 10) == 0, "all nodes write again after a pause");
 }
 
 /* ---- an import ---- */
