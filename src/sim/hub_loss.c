@@ -57,7 +57,8 @@ void hub_loss_begin(struct hub_loss *loss, struct host *hub)
     struct world_options *options = &hub->world->options;
     *loss = (struct hub_loss){.hub = hub, .former = *options};
     options->on_event = on_event;
-    options->on_packet = NULL; /* it expects the former context */
+    options->on_packet = NULL; /* these two expect the former context */
+    options->on_travel = NULL;
     options->context = loss;
 
     send_messages(loss, MESSAGES_BEFORE);
