@@ -60,6 +60,17 @@ static uint64_t failed_probes(const struct cluster *cluster)
     return count;
 }
 
+/* In an idle cluster, a new stream indicates a full state sync. */
+static uint64_t opened_streams(const struct cluster *cluster)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < cluster->count; i++) {
+        const struct hearsay_node *node = cluster->seats[i]->host->node;
+        count += node == NULL ? 0 : hearsay_counters(node)->streams_out;
+    }
+    return count;
+}
+
 static uint64_t measure_rate(struct cluster *cluster, uint32_t seconds)
 {
     uint64_t before = bytes_sent(cluster);
@@ -113,16 +124,18 @@ void congestion_expect_idle(struct cluster *cluster, struct checkers *checkers)
     cluster_destroy(twin.cluster);
 
     uint64_t rate = UINT64_MAX;
-    bool may_be_sync = false, has_lost_probe = false;
+    bool may_be_sync = false, has_lost_probe = false, has_hub_sync = false;
     for (uint32_t waited_s = 0; rate >= 2 * twin.idle_rate; waited_s += WINDOW_S) {
         if (waited_s > RECOVERY_S && !checkers_exempt(checkers, EXEMPT_STATE_SYNC, may_be_sync && waited_s <= SYNCS_S) &&
+            !checkers_exempt(checkers, EXEMPT_SYNC_THROUGH_HUBS, has_hub_sync && waited_s <= RECOVERY_S + 2 * WINDOW_S) &&
             !checkers_exempt(checkers, EXEMPT_LOST_PROBE, has_lost_probe && waited_s <= RECOVERY_S + 2 * WINDOW_S)) {
             break;
         }
 
-        uint64_t before = stream_bytes_sent(cluster), failed_before = failed_probes(cluster);
+        uint64_t before = stream_bytes_sent(cluster), failed_before = failed_probes(cluster), syncs_before = opened_streams(cluster);
         rate = measure_rate(cluster, WINDOW_S);
         has_lost_probe = cluster->options.world.link.loss > 0 && failed_probes(cluster) > failed_before;
+        has_hub_sync = cluster->options.world.topology.hubs > 0 && opened_streams(cluster) > syncs_before;
         may_be_sync = cluster->options.world.link.loss > 0 && rate < 2 * twin.idle_rate + (stream_bytes_sent(cluster) - before) / WINDOW_S;
         checkers_look(checkers);
     }
