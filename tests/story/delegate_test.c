@@ -26,6 +26,7 @@ static void count_event(void *context, struct host *host, const struct hearsay_e
         p->heard[event->payload.data[0] << 8 | event->payload.data[1]]++;
         p->messages++;
     } else if (event->type == HEARSAY_LARGE_EVENT) {
+        p->heard[event->payload.data[0] << 8 | event->payload.data[1]]++;
         p->large_events++;
     } else if (event->type == HEARSAY_REMOTE_STATE) {
         p->states++;
@@ -459,19 +460,26 @@ STORY(the_same_bytes_are_a_new_message_after_the_window)
     expect(c, programs[1].heard[7] == 3, "amid many other messages, a few seconds are enough");
 }
 
+/* Each node announces an event for a minute after it got it, so a first delivery can come that late. */
 STORY(large_events_of_many_senders_die_out)
 {
     begin(c, 24, with_extensions);
     for (unsigned i = 0; i < 24 * 60; i++) {
         struct host *host = host_of(c, n(1 + i % 24));
-        expect(c, hearsay_send_large_event(host->node, host_now(host), "large", "x", 1) == HEARSAY_OK, "it sends");
+        uint8_t number[] = {(uint8_t)(i >> 8), (uint8_t)i};
+        expect(c, hearsay_send_large_event(host->node, host_now(host), "large", number, sizeof number) == HEARSAY_OK, "it sends");
         host_drain(host);
     }
 
-    advance(c, seconds(30));
+    advance(c, seconds(120));
     unsigned heard = programs[1].large_events;
     advance(c, seconds(10));
     expect(c, heard <= 24 * 60 && programs[1].large_events == heard, "none comes again, but there are %u", programs[1].large_events);
+    for (unsigned i = 0; i < 24; i++) {
+        for (unsigned k = 0; k < 24 * 60; k++) {
+            expect(c, programs[i].heard[k] <= 1, "n%u hears event %u only once", i + 1, k);
+        }
+    }
 }
 
 /* ---- the program's own state ---- */
