@@ -397,6 +397,56 @@ STORY(a_slow_link_with_a_short_queue_carries_small_bursts)
     expect(c, heard >= 570, "n2 hears nearly all of 600 messages, not %u", heard); /* plain gossip misses a member now and then */
 }
 
+/* ---- large events without numbers ---- */
+
+static void count_large_events(void *context, struct host *host, const struct hearsay_event *event)
+{
+    if (event->type == HEARSAY_LARGE_EVENT) {
+        tally.received += host->number == 1;
+    } else {
+        tell_story(context, host, event);
+    }
+}
+
+static void speak_memberlist(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    (void)c, (void)number;
+    o->personality = HEARSAY_MEMBERLIST;
+}
+
+/* Returns how many of them n2 receives. */
+static unsigned send_large_burst(struct story *c, unsigned count)
+{
+    struct host *host = host_of(c, n1);
+    unsigned before = tally.received;
+    for (unsigned i = 0; i < count; i++) {
+        expect(c, hearsay_send_large_event(host->node, host_now(host), "large", "x", 1) == HEARSAY_OK, "n1 sends");
+        host_drain(host);
+    }
+
+    advance(c, seconds(120));
+    return tally.received - before;
+}
+
+STORY(memberlists_protocol_loses_a_burst_of_large_events)
+{
+    listen_with(c, count_large_events);
+    start_with(c, 3, speak_memberlist);
+    advance(c, seconds(10));
+
+    expect(c, send_large_burst(c, 64) == 64, "64 events arrive");
+    expect(c, send_large_burst(c, 200) < 200, "some of 200 are lost");
+}
+
+STORY(serfs_protocol_delivers_a_burst_of_large_events)
+{
+    listen_with(c, count_large_events);
+    start(c, 3);
+    advance(c, seconds(10));
+
+    expect(c, send_large_burst(c, 200) == 200, "all arrive");
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);
