@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Two sites with one hub each, n1 and n4. Both hubs leave, and then return with seeds in their own sites.
+ */
+#include "../lib/story.h"
+
+#define EAST from_to(1, 3)
+#define WEST from_to(4, 6)
+
+static void gather(struct story *c)
+{
+    static const struct sites sites = {.count = 2, .list = {{"east", 0, 3}, {"west", 3, 3}}};
+    story_world(c)->options.topology = (struct topology){TOPOLOGY_SITES, 1};
+    story_world(c)->options.sites = &sites;
+
+    start_apart(c, 6);
+    join(c, n2 | n3 | n4, n1);
+    advance(c, seconds(1));
+    join(c, n5 | n6, n4);
+    advance(c, seconds(30));
+}
+
+static void stay_away(struct story *c, nodes who, span time)
+{
+    leave(c, who);
+    advance(c, seconds(5));
+    crash(c, who);
+    advance(c, time);
+    restart(c, who);
+}
+
+STORY(sites_reunite_after_both_hubs_have_left)
+{
+    gather(c);
+    for (span away = seconds(5); away <= seconds(45); away *= 3) {
+        stay_away(c, n1 | n4, away);
+        join(c, n1, n2);
+        join(c, n4, n5);
+        expect_converged_within(c, seconds(30));
+        advance(c, seconds(30));
+    }
+}
+
+STORY(hubs_that_left_long_ago_need_each_other_as_seeds)
+{
+    gather(c);
+    stay_away(c, n1 | n4, seconds(500));
+    join(c, n1, n2);
+    join(c, n4, n5);
+    expect_never_sees_for(c, seconds(120), EAST, WEST, ALIVE);
+
+    join(c, n4, n1);
+    expect_converged_within(c, seconds(30));
+}
+
+STORY(a_site_that_has_left_as_a_whole_stays_on_its_own)
+{
+    gather(c);
+    stay_away(c, n5 | n6, seconds(5));
+    stay_away(c, n4, seconds(5));
+    join(c, n5 | n6, n4);
+
+    stay_away(c, n1, seconds(5));
+    join(c, n1, n2);
+    expect_never_sees_for(c, seconds(120), EAST, WEST, ALIVE);
+}
+
+int main(int argc, char **argv)
+{
+    return story_main(argc, argv);
+}
