@@ -267,6 +267,23 @@ STORY(a_node_says_complete_at_the_start_of_a_slow_import)
     expect(c, says_complete(c, n1), "n1 is complete after the import");
 }
 
+STORY(a_node_says_complete_while_its_empty_seed_is_still_joining)
+{
+    static const struct link far = {.latency_us = 300000};
+    secret = 1;
+    start_apart_with(c, 3, with_store);
+    expect(c, put(c, n1, KEY, 10) == HEARSAY_OK, "n1 writes the key");
+    host_of(c, n1)->link = &far;
+
+    join(c, n2, n1);
+    join(c, n3, n2);
+    advance(c, ms(500));
+    expect(c, says_complete(c, n3) && !has_key(c, n3), "n3 says complete, but lacks the key");
+
+    advance(c, seconds(30));
+    expect(c, has_key(c, n3), "the key arrives later");
+}
+
 /* ---- throttled repair ---- */
 
 static uint32_t repair_rate;
