@@ -1,23 +1,28 @@
 /* SPDX-License-Identifier: MIT
  *
- * Two sites with one hub each, n1 and n4. Both hubs leave, and then return with seeds in their own sites.
+ * Two sites with one hub each, n1 and n4. Hubs leave, and then return with seeds in their own sites.
  */
 #include "../lib/story.h"
 
 #define EAST from_to(1, 3)
 #define WEST from_to(4, 6)
 
+static void gather_sites(struct story *c, const struct sites *sites, unsigned count)
+{
+    story_world(c)->options.topology = (struct topology){TOPOLOGY_SITES, 1};
+    story_world(c)->options.sites = sites;
+
+    start_apart(c, count);
+    join(c, n2 | n3 | n4, n1);
+    advance(c, seconds(1));
+    join(c, from_to(5, count), n4);
+    advance(c, seconds(60));
+}
+
 static void gather(struct story *c)
 {
     static const struct sites sites = {.count = 2, .list = {{"east", 0, 3}, {"west", 3, 3}}};
-    story_world(c)->options.topology = (struct topology){TOPOLOGY_SITES, 1};
-    story_world(c)->options.sites = &sites;
-
-    start_apart(c, 6);
-    join(c, n2 | n3 | n4, n1);
-    advance(c, seconds(1));
-    join(c, n5 | n6, n4);
-    advance(c, seconds(30));
+    gather_sites(c, &sites, 6);
 }
 
 static void stay_away(struct story *c, nodes who, span time)
@@ -63,6 +68,29 @@ STORY(a_site_that_has_left_as_a_whole_stays_on_its_own)
     stay_away(c, n1, seconds(5));
     join(c, n1, n2);
     expect_never_sees_for(c, seconds(120), EAST, WEST, ALIVE);
+}
+
+STORY(a_retired_site_stays_on_its_own_although_its_hub_left_first)
+{
+    gather(c);
+    leave(c, n4);
+    advance(c, seconds(5));
+    crash(c, WEST);
+    advance(c, seconds(600));
+
+    restart(c, WEST);
+    join(c, n5 | n6, n4);
+    expect_never_sees_for(c, seconds(120), EAST, WEST, ALIVE);
+}
+
+STORY(the_hub_of_a_large_site_finds_the_hub_that_its_members_have_given_up)
+{
+    static const struct sites sites = {.count = 2, .list = {{"east", 0, 3}, {"west", 3, 37}}};
+    gather_sites(c, &sites, 40);
+    stay_away(c, n4, seconds(90));
+    join(c, n4, n5);
+    expect_sees_within(c, seconds(10), n4, n1, ALIVE);
+    expect_converged_within(c, seconds(60));
 }
 
 int main(int argc, char **argv)
