@@ -307,11 +307,18 @@ static void check_link(struct direct *d, struct turn *turn, struct channel *c)
     timers_set(turn->timers, &c->timer, turn->now + (c->messages == 0 ? CHANNEL_KEEPALIVE_US : CHANNEL_CHECK_US));
 }
 
+static uint64_t connect_timeout_us(struct direct *d, const struct turn *turn, const struct channel *c)
+{
+    const struct conversation *link = conversation_find(d->streams, c->stream);
+    uint64_t timeout_us = turn_ms(turn->options->stream_timeout_ms);
+    return link != NULL && link->has_hub && timeout_us < CONVERSATION_FAILOVER_US ? CONVERSATION_FAILOVER_US : timeout_us;
+}
+
 static void connect_channel(struct direct *d, struct turn *turn, struct channel *c)
 {
     const struct identity *to = members_at(d->members, c->timer.number)->identity;
     bool is_plain = turn->options->personality != HEARSAY_SERF, is_able = is_plain || to->life != 0;
-    if (c->messages == 0 || turn->now - c->used_at >= turn_ms(turn->options->stream_timeout_ms)) {
+    if (c->messages == 0 || turn->now - c->used_at >= connect_timeout_us(d, turn, c)) {
         end_channel(d, turn, c, is_able ? "no connection within stream_timeout_ms" : "the member takes no messages: it needs hearsay 0.4");
         return;
     }

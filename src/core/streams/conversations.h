@@ -10,6 +10,8 @@
 #include "core/streams/streams.h"
 #include "core/wire/frames.h"
 
+#define CONVERSATION_FAILOVER_US 10000000u /* the least time for opening a link through a hub, which may fail meanwhile */
+
 struct hearsay_pool;
 
 struct push_pull;
@@ -67,6 +69,7 @@ struct conversation {
     bool was_full;                        /* the link was full, and resumes when it has room */
     bool has_frames, has_spoken;          /* it is a link; we need not send the label any more */
     bool is_inbound;
+    bool has_hub;   /* it is a link that we have opened through a hub */
     bool is_ping;   /* it has its own deadline, and silence is no fault */
     bool is_held;   /* see conversation_hold */
     bool is_exempt; /* see conversation_exempt */
