@@ -11,6 +11,8 @@
 
 /* Tells the member at this address that we list it as dead, so that it can refute. */
 void deaths_tell(const struct membership *b, struct turn *turn, uint32_t slot, const struct hearsay_address *to);
+/* If this node has said goodbye and its leave is not over yet, says it again to this address. */
+void deaths_repeat_goodbye(const struct membership *b, struct turn *turn, const struct hearsay_address *to);
 /* Remembers another address of the member for a while, because nodes learn of a move at different times. */
 void deaths_note_address(struct membership *b, uint32_t slot, const struct hearsay_address *address);
 /* Returns true if the claim is not newer than the tombstone. The node then tells the member and the claim's source of the death. It returns
