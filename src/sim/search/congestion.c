@@ -117,6 +117,16 @@ static bool has_tombstones(const struct cluster *cluster)
     return stats.tombstones > 0;
 }
 
+/* An idle node in push mode sends no rounds. While it holds a tombstone, it tells how far each member has got. */
+static uint64_t purge_rate_max(const struct cluster *cluster, uint64_t idle_rate)
+{
+    enum { EVERY_ROUNDS = 8, HEAD_BYTES = 100, MEMBER_BYTES = 12, MEMBERS_MAX = 64 };
+    const struct hearsay_options *o = &cluster->options.node;
+    uint64_t bytes = HEAD_BYTES + MEMBER_BYTES * (cluster->count < MEMBERS_MAX ? cluster->count : MEMBERS_MAX);
+    uint64_t rounds_rate = bytes * cluster->count * o->store_fanout * 1000 / EVERY_ROUNDS / o->store_interval_ms;
+    return 2 * idle_rate + (o->store_mode == HEARSAY_PUSH && rounds_rate > 2 * idle_rate ? rounds_rate : 2 * idle_rate);
+}
+
 void congestion_expect_idle(struct cluster *cluster, struct checkers *checkers)
 {
     struct twin twin;
@@ -141,7 +151,7 @@ void congestion_expect_idle(struct cluster *cluster, struct checkers *checkers)
     }
 
     if (checkers_breaks(checkers, PROMISE_IDLE_AGAIN, rate < 2 * twin.idle_rate) &&
-        !checkers_exempt(checkers, EXEMPT_PURGE_PENDING, rate < 4 * twin.idle_rate && has_tombstones(cluster))) {
+        !checkers_exempt(checkers, EXEMPT_PURGE_PENDING, has_tombstones(cluster) && rate < purge_rate_max(cluster, twin.idle_rate))) {
         checkers_blame(checkers, "%s: %u s after all agree, they send %" PRIu64 " B/s instead of %" PRIu64,
                        promise_text(PROMISE_IDLE_AGAIN), RECOVERY_S, rate, twin.idle_rate);
     }
