@@ -83,6 +83,42 @@ STORY(a_retired_site_stays_on_its_own_although_its_hub_left_first)
     expect_never_sees_for(c, seconds(120), EAST, WEST, ALIVE);
 }
 
+/* The west's hub leaves first, so the east lists the members behind it as failed. */
+static void retire_the_west(struct story *c)
+{
+    leave(c, n4);
+    advance(c, seconds(5));
+    crash(c, WEST);
+    advance(c, seconds(60));
+}
+
+static void restart_both_sites_apart(struct story *c)
+{
+    restart(c, WEST);
+    join(c, n5 | n6, n4);
+    expect_never_sees_for(c, seconds(60), EAST, WEST, ALIVE);
+
+    stay_away(c, n1, seconds(5));
+    join(c, n1, n2);
+}
+
+STORY(a_hub_that_restarts_finds_a_site_that_has_just_been_retired)
+{
+    gather(c);
+    retire_the_west(c);
+    restart_both_sites_apart(c);
+    expect_converged_within(c, seconds(30));
+}
+
+STORY(a_force_leave_keeps_a_retired_site_on_its_own)
+{
+    gather(c);
+    retire_the_west(c);
+    force_leave(c, n1, n5 | n6);
+    restart_both_sites_apart(c);
+    expect_never_sees_for(c, seconds(120), EAST, WEST, ALIVE);
+}
+
 STORY(the_hub_of_a_large_site_finds_the_hub_that_its_members_have_given_up)
 {
     static const struct sites sites = {.count = 2, .list = {{"east", 0, 3}, {"west", 3, 37}}};
