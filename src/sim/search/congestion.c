@@ -144,9 +144,12 @@ void congestion_expect_idle(struct cluster *cluster, struct checkers *checkers)
 
         uint64_t before = stream_bytes_sent(cluster), failed_before = failed_probes(cluster), syncs_before = opened_streams(cluster);
         rate = measure_rate(cluster, WINDOW_S);
-        has_lost_probe = cluster->options.world.link.loss > 0 && failed_probes(cluster) > failed_before;
-        has_hub_sync = cluster->options.world.topology.hubs > 0 && opened_streams(cluster) > syncs_before;
-        may_be_sync = cluster->options.world.link.loss > 0 && rate < 2 * twin.idle_rate + (stream_bytes_sent(cluster) - before) / WINDOW_S;
+
+        bool has_loss = cluster->options.world.link.loss > 0, has_sync = opened_streams(cluster) > syncs_before;
+        bool is_excess_tcp = rate < 2 * twin.idle_rate + (stream_bytes_sent(cluster) - before) / WINDOW_S;
+        has_lost_probe = has_loss && failed_probes(cluster) > failed_before;
+        has_hub_sync = has_sync && cluster->options.world.topology.hubs > 0;
+        may_be_sync = is_excess_tcp && (has_loss || (has_sync && !has_hub_sync));
         checkers_look(checkers);
     }
 
