@@ -18,7 +18,10 @@ send() {
         }' >"$work/requests"
     # shellcheck disable=SC2059 # it is made for that
     printf "$(cat "$work/requests")" >"$work/bytes"
-    curl -s --max-time 5 "telnet://$net.1:7373" <"$work/bytes" >/dev/null
+    curl -s "telnet://$net.1:7373" <"$work/bytes" >/dev/null &
+    sender=$!
+    within "the agent accepts event $2" grep -q "user-event: e$2\$" "$work/a.log"
+    kill "$sender"
 }
 meets() {
     [ "$("$HEARSAY" members --rpc-addr "$net.$1:7373" --status alive | wc -l)" -eq 2 ]
