@@ -32,7 +32,7 @@ static void keep_earlier_attachment(const struct hubs *h, struct hub_attachment 
     const struct conversation *c = next->number == 0 || other.number < next->number ? conversation_find(h->streams, stream) : NULL;
     if (c != NULL) {
         *next = other;
-        next->address = address_normal(&c->address);
+        next->address = address_normal(other.is_uplink ? &c->address : &c->first_address);
     }
 }
 

@@ -58,7 +58,7 @@ struct conversation *conversation_add(struct streams *s, struct turn *turn, cons
 
     assign_stream_id(s, c);
     c->purpose = purpose;
-    c->address = *address;
+    c->address = c->first_address = *address;
     c->timer.kind = TIMER_STREAM;
     c->is_exempt = purpose != NULL && purpose->is_exempt;
     c->is_inbound = purpose == NULL;

@@ -44,6 +44,7 @@ struct conversation {
     const struct purpose *purpose; /* NULL = the other side began, and we answer */
     enum stage stage;
     struct hearsay_address address;
+    struct hearsay_address first_address; /* stays when an introduction replaces `address` */
     /*
      * The member on the other side, held in the pool. On an inbound link it is NULL until the listener sets it. In a join it is the member
      * that had the address before, or NULL.

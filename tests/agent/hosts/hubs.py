@@ -171,6 +171,20 @@ def attachments_are_logged_and_counted(lab):
     expect_gauge(21)
 
 
+def a_change_of_hub_is_logged_with_the_real_address(lab):
+    """The device knows the second hub when it dials, so it introduces itself."""
+    flags = (*key(lab), *JOIN, "--store")
+    first = server(lab, "first", 1).start(*flags, *HUB)
+    device = home(lab, 1).start(*flags, *DEVICE)
+    expect_exchange(first, device)
+    second = server(lab, "second", 2).start(*flags, *HUB)
+    expect_members(first, second, device)
+    expect_exchange(first, second, device)
+
+    first.stop(signal.SIGKILL)
+    expect_log(second, "d1 attached to this hub from 10.8.0.101:")
+
+
 def a_lost_hub_is_the_only_failure(lab):
     """The devices attach to the first hub, because the others come later."""
     flags = (*key(lab), *JOIN, "--store")
@@ -356,4 +370,4 @@ play([a_lost_hub_is_the_only_failure, devices_use_every_feature, wrong_settings_
       a_device_keeps_its_address_wherever_it_starts, a_device_gets_a_new_card_and_crashes, a_device_with_a_taken_name_exits,
       a_key_rotation_reaches_devices_over_ipv6, balancers_get_no_virtual_address, programs_share_a_set_and_messages,
       hubs_that_miss_each_other_say_so, a_member_that_cannot_use_hubs_is_named, attachments_are_logged_and_counted,
-      a_device_with_only_ipv6_uses_a_hub_that_advertises_ipv4])
+      a_device_with_only_ipv6_uses_a_hub_that_advertises_ipv4, a_change_of_hub_is_logged_with_the_real_address])
