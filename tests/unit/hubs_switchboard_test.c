@@ -165,6 +165,43 @@ static void attachments_are_listed_in_order_and_members_count_once(void **state)
     assert_int_equal(views_next_attachment(node, 3).number, 0);
 }
 
+static void close_line(const struct hub_line *line)
+{
+    hearsay_stream_closed(hub.world.node, hub.world.now, line->stream, HEARSAY_CLOSE_RESET);
+    neighbours_take(&hub.world);
+}
+
+static void a_replaced_line_gives_its_route_back(void **state)
+{
+    (void)state;
+    attach(third, two->address);
+    hub_lines_say(&hub, two, (struct hub_message){.kind = HUB_BEAT});
+    close_line(two);
+
+    send_cell(one, HUB_DATAGRAM, third->address);
+    assert_int_equal(third->cells, 1);
+}
+
+/* This shows a limit that doc/hubs.md states. */
+static void two_replaced_lines_lose_the_route_until_the_next_frame(void **state)
+{
+    (void)state;
+    struct hub_line *newest = &hub.lines[3];
+    attach(third, two->address);
+    attach(newest, two->address);
+    hub_lines_say(&hub, two, (struct hub_message){.kind = HUB_BEAT});
+    hub_lines_say(&hub, third, (struct hub_message){.kind = HUB_BEAT});
+    close_line(two);
+    close_line(third);
+
+    send_cell(one, HUB_DATAGRAM, newest->address);
+    assert_int_equal(newest->cells, 0);
+
+    hub_lines_say(&hub, newest, (struct hub_message){.kind = HUB_BEAT});
+    send_cell(one, HUB_DATAGRAM, newest->address);
+    assert_int_equal(newest->cells, 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, tear_down)
@@ -176,6 +213,8 @@ int main(void)
         TEST(the_queue_for_a_member_that_does_not_read_is_bounded),
         TEST(lines_of_unknown_members_are_bounded_and_expire),
         TEST(attachments_are_listed_in_order_and_members_count_once),
+        TEST(a_replaced_line_gives_its_route_back),
+        TEST(two_replaced_lines_lose_the_route_until_the_next_frame),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
