@@ -142,6 +142,19 @@ STORY(a_cluster_works_without_udp)
     expect(c, copies > 0 && counters_of(c, n4)->packets_tunnelled == copies, "the tunnels are closed again");
 }
 
+STORY(losing_udp_leaves_few_path_tests_running)
+{
+    start(c, 60);
+    advance(c, seconds(10));
+    bar(c, 60, everyone, everyone, BARRIER_NO_UDP);
+    advance(c, seconds(40));
+
+    uint64_t before = packets_of(c, 60);
+    advance(c, seconds(40));
+    unsigned rate = (unsigned)((packets_of(c, 60) - before) / 60 / 40);
+    expect(c, rate < 16, "a node sends fewer than 16 packets a second, not %u", rate);
+}
+
 /* The reason of the newest record that `who` has about this member. */
 static enum hearsay_reason last_reason(struct story *c, nodes who, const char *name)
 {
