@@ -26,7 +26,7 @@ struct handover {
     struct timer timer;     /* armed while questions wait for our disk */
     uint32_t count;         /* handovers so far */
     uint64_t next_at;       /* no routine handover begins before this instant */
-    uint64_t patient_until; /* until then, we put off notes that are newer than our purge line */
+    uint64_t patient_until; /* until then, we put off notes that our purge line will soon reach */
     bool is_awaited;        /* our store is not complete before this handover ends */
     uint64_t written;       /* the notes are on the disk once so many writes have left its queue */
     uint32_t disk_failures; /* the replica's count when the handover began; a later failure may have lost notes */
