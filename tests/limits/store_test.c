@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The limits of the store that doc/guarantees.md states: a change of the secret, a delete from a slow clock, more than 16 split clocks,
- * clocks that are set back under load, completeness during an import, and throttled repair over a long distance. Each story asserts that
- * its fault occurs, and that the remedy or the condition prevents it.
+ * clocks that are set back under load, completeness during an import, throttled repair over a long distance, and a shortened time to live.
+ * Each story asserts that its fault occurs, and that the remedy or the condition prevents it.
  *
  * Members wait a minute for an absent one instead of three days.
  */
@@ -350,6 +350,40 @@ STORY(a_tightly_throttled_repair_stalls_over_a_long_distance)
 STORY(a_repair_with_100_kb_a_second_ends_over_a_long_distance)
 {
     expect(c, !stalls_after_an_outage(c, 100000, seconds(60)), "n3 always catches up within a minute");
+}
+
+/* n2 is away when n1 shortens the key's time to live. Then n3 joins, and replaces n1 after the overlap. */
+static void replace_after_shortening(struct story *c, span overlap)
+{
+    start_with_key(c, 2);
+    crash(c, n2);
+    expect(c, hearsay_put(AT(n1), KEY, KEY, 30000, 1, NULL) == HEARSAY_OK, "n1 shortens the time to live");
+    host_drain(host_of(c, n1));
+    advance(c, seconds(5));
+
+    start_apart_with(c, 1, with_store);
+    join(c, n3, n1);
+    advance(c, overlap);
+    crash(c, n1);
+    advance(c, LONG_AWAY);
+    expect(c, !has_key(c, n3), "the key has expired");
+
+    restart(c, n2);
+    join(c, n2, n3);
+    advance(c, seconds(60));
+}
+
+STORY(a_shortened_key_returns_after_all_hosts_were_replaced)
+{
+    replace_after_shortening(c, seconds(20));
+    expect(c, has_key(c, n3), "the old value is back");
+    expect_never_told(c, n3, HEARSAY_ENTRY_RETURNED, nobody);
+}
+
+STORY(a_shortened_key_stays_away_if_a_former_host_outlasts_it)
+{
+    replace_after_shortening(c, LONG_AWAY);
+    expect(c, !has_key(c, n2) && !has_key(c, n3), "the old value is gone");
 }
 
 int main(int argc, char **argv)
