@@ -7,7 +7,7 @@
 
 #include "bench/rpc.h"
 
-/* As an entry with key and value of these sizes moves: doc/reference/store-wire.md. */
+/* As an entry with key and value of these sizes moves: internals/store-wire.md. */
 #define STORE_KEY_BYTES 16
 #define STORE_VALUE_BYTES 64
 #define STORE_ENTRY_BYTES (1 + 1 + 1 + 8 + 8 + STORE_KEY_BYTES + STORE_VALUE_BYTES)

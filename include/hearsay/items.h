@@ -9,7 +9,7 @@
  *     HEARSAY_PIECE_READ    Read piece number `change`, and pass it with `ticket` to hearsay_piece_done.
  *     HEARSAY_PIECES_WHOLE  All pieces are stored. Call hearsay_item_accept or hearsay_item_drop.
  *
- * The first piece to arrive is the manifest, which lists the hashes of the others; doc/reference/items-wire.md has its format. If it is
+ * The first piece to arrive is the manifest, which lists the hashes of the others; internals/items-wire.md has its format. If it is
  * good, call hearsay_item_add or hearsay_item_drop before hearsay_piece_done.
  */
 #ifndef HEARSAY_ITEMS_H
@@ -29,7 +29,7 @@ extern "C" {
 /* The piece number of the manifest, and its largest size. */
 #define HEARSAY_PIECE_MANIFEST 65535u
 #define HEARSAY_MANIFEST_MAX 263168u
-/* An id that begins so belongs to a notice (doc/reference/items-wire.md). Pass this text to hearsay_item_set_extended to take notices. */
+/* An id that begins so belongs to a notice (internals/items-wire.md). Pass this text to hearsay_item_set_extended to take notices. */
 #define HEARSAY_ITEM_NOTICES "0000000000000000"
 
 /* The host has this item's manifest. Bit i % 8 of stored[i / 8] says that it also has piece i; the node fetches the others. It passes

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 #
-# Writes entries as a member of a store without a secret does, for tests that play thousands of members. It follows doc/reference/store-wire.md.
+# Writes entries as a member of a store without a secret does, for tests that play thousands of members. It follows internals/store-wire.md.
 import struct
 import time
 

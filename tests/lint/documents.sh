@@ -7,7 +7,7 @@
 # shellcheck disable=SC2086,SC2013,SC2016 # lists of files, of words without blanks; backticks of Markdown
 set -eu
 cd "$1"
-pages='README.md ARCHITECTURE.md CONTRIBUTING.md HACKING.md CHANGELOG.md SECURITY.md tests/README.md doc/*.md doc/reference/*.md'
+pages='README.md ARCHITECTURE.md CONTRIBUTING.md HACKING.md CHANGELOG.md SECURITY.md tests/README.md doc/*.md doc/reference/*.md internals/*.md'
 code='src include tests/lib examples bench'
 status=0
 complain() {
@@ -41,7 +41,7 @@ done
 # The installed manual is doc/ alone.
 grep -n '](\.\./' doc/*.md && complain 'these links leave the installed manual'
 grep -n '](\.\./\.\./' doc/reference/*.md && complain 'these links leave the installed manual'
-for page in $(grep -rhoE 'doc/[a-z/-]*\.md' -I src include examples bindings packaging | grep -v doc/hearsay/ | sort -u); do
+for page in $(grep -rhoE '(doc|internals)/[A-Za-z/-]*\.md' -I src include examples bindings packaging | grep -v doc/hearsay/ | sort -u); do
     [ -e "$page" ] || complain "the program or a package names no page: $page"
 done
 for request in $(sed -n 's/^    {"\([a-z-]*\)", \(true\|false\), .*/\1/p' src/agent/rpc/requests.c); do

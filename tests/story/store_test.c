@@ -341,7 +341,7 @@ STORY(one_lost_write_is_found_and_costs_little)
     expect(c, bytes <= 1100, "repair took at most 1,100 bytes, not %" PRIu64, bytes);
 }
 
-#define ENTRY_BYTES 98 /* as put_many's move, with a prefix of six letters: doc/reference/store-wire.md */
+#define ENTRY_BYTES 98 /* as put_many's move, with a prefix of six letters: internals/store-wire.md */
 
 /* What was sent by these nodes so far. */
 struct sent {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Keeps the sums of a program's rows up to date, and saves and loads them, so that neither a comparison nor a restart has to list all rows.
- * doc/reference/repair-wire.md describes the saved form.
+ * internals/repair-wire.md describes the saved form.
  */
 #include "core/compare/sums.h"
 

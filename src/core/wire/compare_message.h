@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The messages with which two members compare their hash trees: `size 4 | backlog 1 | item…`. The first message of each side has a
- * greeting before its items. doc/reference/repair-wire.md describes them.
+ * greeting before its items. internals/repair-wire.md describes them.
  *
  * The numbers in the layout are sizes in bytes. A "node" is a node of the tree: all positions whose first `level` bits equal `index`. A
  * "print" is a short hash for one position.

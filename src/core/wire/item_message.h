@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Messages about items that travel in pieces. All kinds have one layout, and doc/reference/items-wire.md says what they mean:
+ * Messages about items that travel in pieces. All kinds have one layout, and internals/items-wire.md says what they mean:
  *
  *     74 | kind 1 | number 2 | size of the name 1 | name of the sender | body
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The messages of replicated sets: `73 | kind | fields`. OFFER, ROOT and NONE travel in datagrams, the others in frames of a stream.
- * doc/reference/repair-wire.md describes them.
+ * internals/repair-wire.md describes them.
  */
 #ifndef HEARSAY_WIRE_SET_MESSAGE_H
 #define HEARSAY_WIRE_SET_MESSAGE_H

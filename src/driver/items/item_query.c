@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Answers the query by which `hearsay send` asks how far each member is with an item. The driver does it, so agents and programs answer
- * alike. The answer is a msgpack map, and doc/reference/items-wire.md has its fields. The driver sees only the core's public functions, so
+ * alike. The answer is a msgpack map, and internals/items-wire.md has its fields. The driver sees only the core's public functions, so
  * it writes the few bytes itself.
  */
 #include "driver/items/item_steps.h"
