@@ -77,7 +77,7 @@ bool buffer_reserve(struct buffer *b, size_t size)
 
 bool buffer_append(struct buffer *b, const void *data, size_t size)
 {
-    if (!buffer_reserve(b, size)) {
+    if (b->capacity - b->size < size && !buffer_reserve(b, size)) { /* there is room nearly always, and the call costs more than the copy */
         return false;
     }
     if (data != NULL && size > 0) {
