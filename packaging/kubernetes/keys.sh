@@ -1,8 +1,9 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Prints the keys that the chart accepts under `config`, from the tables of doc/configuration.md: keys.sh >chart/config-keys.yaml
+# Prints the keys that the chart accepts under `config`, from the tables of the manual: keys.sh >chart/config-keys.yaml
 set -eu
+doc=$(dirname "$0")/../../doc
 cat <<'END'
 # SPDX-License-Identifier: MIT
 #
@@ -21,4 +22,4 @@ awk -F ' [|] ' '
     }
     table == "numbers" { sub(/ to /, ", ", $3); numbers = numbers "  " name ": [" $3 "]\n" }
     END { printf "keys:\n%snumbers:\n%s", keys, numbers }
-' "$(dirname "$0")/../../doc/configuration.md"
+' "$doc/configuration.md" "$doc"/reference/*.md
