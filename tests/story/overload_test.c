@@ -94,6 +94,19 @@ STORY(sites_with_a_narrow_link_come_to_rest_after_an_outage)
     expect_converged_within(c, seconds(1));
 }
 
+STORY(a_brief_pause_on_an_idle_network_does_not_delay_the_next_failures)
+{
+    start(c, 32);
+    advance(c, seconds(30));
+    freeze(c, from_to(1, 8));
+    advance(c, seconds(3));
+    thaw(c, from_to(1, 8));
+    advance(c, seconds(5));
+
+    switch_off(c, from_to(1, 8));
+    expect_sees_within(c, seconds(17), from_to(9, 32), from_to(1, 8), DEAD);
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);
