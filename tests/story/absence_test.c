@@ -15,7 +15,7 @@
 
 static void (*tell_story)(void *context, struct host *host, const struct hearsay_event *event);
 static unsigned untold_leaves;
-static struct hearsay_address seed_addresses[2];
+static struct hearsay_address seed_addresses[3];
 
 /* Seed number k is the first address of the host n(k + 1). */
 static void resolve_seeds(void *context, struct host *host, const struct hearsay_event *event)
@@ -38,8 +38,14 @@ static void forgetful(struct story *c, struct hearsay_options *o, unsigned numbe
     o->reconnect_timeout_ms = o->tombstone_timeout_ms = 60000;
 }
 
-/* The first `seeds` hosts are the seeds of all. Without an interval, each joins once. */
-static void begin(struct story *c, unsigned count, unsigned seeds, uint32_t interval_ms)
+static void add_seeds(struct story *c, nodes who, enum hearsay_seed_kind kind, unsigned seeds)
+{
+    struct host *host = host_of(c, who);
+    expect(c, hearsay_add_seeds(host->node, host_now(host), kind, seeds, false, false, &(uint32_t){0}) == HEARSAY_OK, "it takes its seeds");
+    host_drain(host);
+}
+
+static void prepare(struct story *c, unsigned count, unsigned seeds)
 {
     untold_leaves = 0;
     tell_story = story_world(c)->options.on_event;
@@ -48,32 +54,51 @@ static void begin(struct story *c, unsigned count, unsigned seeds, uint32_t inte
     for (unsigned i = 0; i < seeds; i++) {
         seed_addresses[i] = world_address(host_of(c, n(i + 1))->place);
     }
+}
 
+static void join_seeds(struct story *c, unsigned count, unsigned seeds, uint32_t interval_ms)
+{
     for (unsigned i = 1; i <= count; i++) {
-        struct host *host = host_of(c, n(i));
-        hearsay_set_cluster(host->node, (struct hearsay_cluster_id){1, 7}, HEARSAY_CLUSTER_KNOWN, NULL);
+        struct hearsay_node *node = host_of(c, n(i))->node;
+        hearsay_set_cluster(node, (struct hearsay_cluster_id){1, 7}, HEARSAY_CLUSTER_KNOWN, NULL);
         if (interval_ms > 0) {
-            hearsay_set_join_interval(host->node, interval_ms);
+            hearsay_set_join_interval(node, interval_ms);
         }
-        hearsay_err err = hearsay_add_seeds(host->node, host_now(host), HEARSAY_SEEDS_REPEATED, seeds, false, false, &(uint32_t){0});
-        expect(c, err == HEARSAY_OK, "it takes its seeds");
-        host_drain(host);
+        add_seeds(c, n(i), HEARSAY_SEEDS_REPEATED, seeds);
     }
     expect_converged_within(c, seconds(10));
     advance(c, seconds(10));
 }
 
-static bool warns_of_seed(struct story *c, nodes who)
+/* The first `seeds` hosts are the seeds of all. Without an interval, each joins once. */
+static void begin(struct story *c, unsigned count, unsigned seeds, uint32_t interval_ms)
+{
+    prepare(c, count, seeds);
+    join_seeds(c, count, seeds, interval_ms);
+}
+
+/* Does the node have a problem of this kind, with these words in its text? */
+static bool reports(struct story *c, nodes who, const char *id, const char *words)
 {
     struct hearsay_problems *list = hearsay_problems_create(NULL, NULL, NULL);
     hearsay_problems_check(list, host_now(host_of(c, who)), host_of(c, who)->node, NULL);
 
-    bool warns = false;
+    bool is_found = false;
     for (const struct hearsay_problem *p = NULL; (p = hearsay_problems_next(list, p)) != NULL;) {
-        warns |= strcmp(p->kind->id, "seed-lost") == 0;
+        is_found |= strcmp(p->kind->id, id) == 0 && strstr(p->text, words) != NULL;
     }
     hearsay_problems_destroy(list);
-    return warns;
+    return is_found;
+}
+
+static bool warns_of_seed(struct story *c, nodes who)
+{
+    return reports(c, who, "seed-lost", "");
+}
+
+static bool is_ready(struct story *c, nodes who)
+{
+    return hearsay_why_unready(host_of(c, who)->node) == NULL;
 }
 
 static void retire_first_seed(struct story *c, nodes by)
@@ -137,6 +162,38 @@ STORY(a_seed_that_has_left_is_not_lost)
     expect(c, stats_of(c, n5).isolated_ms == 0 && !warns_of_seed(c, n5) && !warns_of_seed(c, n3), "nobody misses it");
 }
 
+/* Seeds are often configured by a public address, and advertise a private one. */
+STORY(a_seed_that_has_left_is_not_blamed_on_a_worker)
+{
+    prepare(c, 5, 3);
+    for (unsigned i = 1; i <= 3; i++) {
+        crash(c, n(i));
+        host_swap_addresses(host_of(c, n(i)));
+        restart(c, n(i));
+    }
+    join_seeds(c, 5, 3, 5000);
+
+    leave(c, n3);
+    advance(c, seconds(10));
+    crash(c, n3 | n5);
+    advance(c, LONG_AWAY);
+    expect_sees(c, n4, n5, NONE);
+    expect(c, !warns_of_seed(c, n1) && !warns_of_seed(c, n4), "two of three seeds are enough");
+}
+
+STORY(a_group_does_not_miss_the_replaced_seed_of_a_finished_join)
+{
+    begin(c, 4, 1, 0);
+    start_apart_with(c, 1, forgetful);
+    hearsay_set_join_interval(host_of(c, n5)->node, 5000);
+    add_seeds(c, n5, HEARSAY_SEEDS_REQUIRED, 1); /* as an agent does with --join */
+    expect_converged_within(c, seconds(10));
+
+    switch_off(c, n1);
+    advance(c, LONG_AWAY);
+    expect(c, !warns_of_seed(c, n2) && !warns_of_seed(c, n5), "neither the program nor the agent warns");
+}
+
 STORY(a_host_that_joined_once_follows_the_name_of_its_lost_seed)
 {
     begin(c, 3, 1, 0);
@@ -175,6 +232,7 @@ STORY(a_host_that_joined_once_refuses_a_lone_stranger_with_data)
     send_event(c, n3, "theirs", "");
     expect_never_sees_for(c, seconds(60), n2, n3, ALIVE);
     expect(c, counters_of(c, n2)->drop_foreign > 0, "it has met the stranger");
+    expect(c, reports(c, n2, "seed-lost", "answers, but looks like another cluster"), "it says why it stays alone");
 
     join(c, n2, n3);
     expect_agree_within(c, seconds(10), n2 | n3);
@@ -193,6 +251,22 @@ STORY(a_stranded_node_refuses_the_cluster_at_the_address_of_a_seed_that_has_left
 
     crash(c, n2);
     expect_never_sees_for(c, LONG_AWAY, n3, n4 | n5, ALIVE);
+}
+
+STORY(a_program_whose_only_join_has_failed_says_so_until_it_has_a_member)
+{
+    begin(c, 2, 1, 0);
+    start_apart(c, 1);
+    expect(c, !reports(c, n3, "alone", ""), "a node that has tried no join has no problem");
+
+    crash(c, n1);
+    add_seeds(c, n3, HEARSAY_SEEDS_REPEATED, 1);
+    advance(c, LONG_AWAY);
+    expect(c, reports(c, n3, "alone", "cannot join through") && is_ready(c, n3), "it names the failure, and stays ready");
+
+    join(c, n2, n3);
+    expect_agree_within(c, seconds(10), n2 | n3);
+    expect(c, !reports(c, n3, "alone", ""), "the problem ends");
 }
 
 /* ---- suspensions ---- */
@@ -249,6 +323,40 @@ STORY(a_cluster_that_was_suspended_as_a_whole_meets_again)
     expect_converged_within(c, seconds(5));
     advance(c, seconds(30));
     expect_never_told(c, everyone, HEARSAY_MEMBER_FAILED, nobody);
+}
+
+STORY(a_host_that_wakes_before_its_network_fails_no_healthy_member)
+{
+    begin(c, 16, 2, 5000);
+    cut(c, n(16), everyone);
+    wake_after_a_week(c, n(16));
+    advance(c, seconds(15));
+    expect(c, !is_ready(c, n(16)), "it is not ready before it has joined");
+
+    mend(c);
+    expect_converged_within(c, seconds(15));
+    advance(c, seconds(30));
+    expect_never_told(c, n(16), HEARSAY_MEMBER_FAILED, nobody);
+}
+
+STORY(a_host_that_wakes_without_a_network_reports_its_members_in_the_end)
+{
+    begin(c, 16, 2, 5000);
+    cut(c, n(16), everyone);
+    wake_after_a_week(c, n(16));
+    expect_told_within(c, seconds(40), n(16), HEARSAY_MEMBER_FAILED, n1);
+}
+
+STORY(the_woken_half_of_a_pair_is_ready_and_finds_the_other)
+{
+    begin(c, 2, 1, 5000);
+    cut(c, n2, everyone);
+    wake_after_a_week(c, n2);
+    advance(c, LONG_AWAY);
+    expect(c, is_ready(c, n2), "it is ready, as the survivor of a pair is");
+
+    mend(c);
+    expect_converged_within(c, seconds(15));
 }
 
 STORY(a_waking_host_does_not_miss_a_seed_that_has_left_meanwhile)
