@@ -34,7 +34,7 @@ wait_for 90 'the verdict' all_others_see_it_failed
 echo "All four have declared n5 failed after $(($(now_ms) - silent_since)) ms."
 show n1 members
 show n1 why n5
-echo '"Got no answer either" counts the nacks. They show an accuser that its own network works.'
+echo 'Each relay that "got no answer either" has sent a nack. That tells the suspecting agent that its own network works.'
 
 stay_if_asked 'why n5'
 

@@ -3,6 +3,7 @@
 #
 # Types every command of doc/gossip.md, simulator.md and tuning.md, beside three real agents: pages_test.sh PROGRAM ROOT.
 # Large clusters and long searches are scaled down, unless HEARSAY_LONG is set.
+# shellcheck disable=SC2016 # backticks of Markdown
 program=$(realpath "$1") root=$(realpath "$2")
 # shellcheck disable=SC2034
 AGENT="$program agent"
@@ -15,6 +16,7 @@ export PATH="$work/bin:$PATH" HEARSAY_RPC_ADDR="$net.1:7373" HEARSAY_BUILD="${pr
 sed "s/127\.0\.0\./$net./g" "$root/doc/gossip.md" "$root/doc/simulator.md" "$root/doc/tuning.md" | awk -F "'" '
     /^```/ { kind = substr($0, 4); next }
     kind == "sh" { sub(/  +#.*/, ""); quotes += NF - 1; printf "%s%s", $0, quotes % 2 ? " " : "\n" }' >commands
+sed -n '/^## Who uses gossip/,/^## /p' "$root/doc/gossip.md" | grep -oE '`(\./dev demo|hearsay) [^`]*`' | tr -d '`' >>commands
 grep -x 'hearsay sim search --seeds [0-9.]*' "$root/tests/README.md" >>commands
 [ "$(wc -l <commands)" -ge 20 ] || fail "few commands: $(cat commands)"
 
@@ -81,5 +83,8 @@ shows swim.log '^ *n5 '
 shows swim.log 'member-join .*(incarnation [2-9])'
 shows indirect.log 'n2 .* only through relays\.'
 shows repair.log 'repair with n[1-4]: depth [2-4] in the Merkle tree, [1-3] entr[a-z]* differed, [1-3] moved, [0-9]\{3,4\} bytes'
+shows relay.log '^5 of 5 nodes have block-1'
+[ "$(grep -c '^n[2-5]  *rejected' relay.log)" = 4 ] || fail 'a forged block is not rejected'
+shows health.log '^web  *1 of 2'
 # With eager copies a write would need a small part of a round.
 [ "$(grep -c 'all 16 have a write after \([1-9]\|[1-9][0-9]\)\.[0-9] rounds' modes.log)" = 3 ] || fail 'the three modes need rounds'
