@@ -7,7 +7,7 @@
 # shellcheck disable=SC2086,SC2013,SC2016 # lists of files, of words without blanks; backticks of Markdown
 set -eu
 cd "$1"
-pages='README.md ARCHITECTURE.md CONTRIBUTING.md HACKING.md CHANGELOG.md SECURITY.md tests/README.md doc/*.md doc/reference/*.md internals/*.md'
+pages='README.md ARCHITECTURE.md CONTRIBUTING.md HACKING.md CHANGELOG.md SECURITY.md tests/README.md doc/*.md doc/reference/*.md internals/*.md bench/README.md'
 code='src include tests/lib examples bench'
 status=0
 complain() {

@@ -67,25 +67,22 @@ eval "$(sed -n '/^## Start three agents/,/^```$/p' "$root/doc/tutorial.md" | sed
 agents="$net.1 $net.2 $net.3"
 within 'the agents of the tutorial meet' have_met
 
+sed -n '/^cat >on-event.sh/,/^END$/p' "$root/doc/events.md" | sh
 for page in operations cluster serf events store services items hubs configuration gossip tuning simulator upgrades; do
     agents=''
     follow $page
-done
-
-# Some guides start a fourth agent in another terminal.
-for page in events store services diagnosis consul; do
-    command=$(sed -n '/^hearsay agent /,/^```$/p' "$root/doc/$page.md" | sed "/^\`\`\`/,\$d; s/127\.0\.0\./$net./g")
-    sh -c "exec $command" >n4.log 2>&1 &
-    agents=$net.4
-    within "$page.md: its agent is ready" have_met
     case $page in
-    store) within 'store.md: the handler writes its file' test -s entries.json ;;
-    services) within 'services.md: the handler writes its file' test -s instances.json ;;
+    events | store | services) within "$page.md leaves a healthy cluster" hearsay status ;;
     esac
-
-    act "$page.md: its agent leaves" hearsay leave --rpc-addr "$net.4"
-    wait $! || fail "$page.md: its agent has failed"
 done
+
+# This guide starts an agent in another terminal.
+command=$(sed -n '/^hearsay agent /,/^```$/p' "$root/doc/consul.md" | sed "/^\`\`\`/,\$d; s/127\.0\.0\./$net./g")
+sh -c "exec $command" >n4.log 2>&1 &
+agents=$net.4
+within 'consul.md: its agent is ready' have_met
+act 'consul.md: its agent leaves' hearsay leave --rpc-addr "$net.4"
+wait $! || fail 'consul.md: its agent has failed'
 
 room=$(grep -o 'may have [0-9]* bytes' "$root/doc/events.md") || fail 'events.md does not say how large an event may be'
 hearsay event large "$(printf %0600d 0)" 2>&1 | grep -qF "$room" || fail "the error of a large event does not say: $room"

@@ -1,11 +1,12 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# The packages on three booted hosts, run as doc/operations.md says: manual.sh ROOT [BUILD]. Its commands are taken from the page: a comment before each block
+# The packages on three booted hosts, run as doc/operations.md says: manual.sh ROOT [BUILD]. Its commands are taken from the pages: a comment before each block
 # names the hosts. In between stands what must be true by then. HEARSAY_DEBS names a folder with packages that are built already.
 . "$(dirname "$0")/hosts.sh"
 hosts_alone "$0" "$@"
-page=$1/doc/operations.md
+page=$work/pages.md
+(cd "$1/doc" && cat operations.md security.md cluster.md upgrades.md) >"$page"
 
 debs=${HEARSAY_DEBS:-$work/debs}
 [ -n "${HEARSAY_DEBS:-}" ] || CC=$1/tests/lib/reuse.sh HEARSAY_COMPILED=${2:-} DEB_BUILD_OPTIONS='noopt nostrip' DPKG_DEB_COMPRESSOR_TYPE=none \
@@ -116,6 +117,7 @@ manual 'Three hosts from scratch' 6
 says '^be kind'
 says '^10\.0\.0\.1$'
 says 'hearsay_members.status="alive". 3'
+within 'the cluster is as healthy as the page promises' on 3 sh -c "hearsay status | grep -qx 'No problems.'"
 
 # The page, through the tunnel.
 ip address add 10.0.0.254/24 dev hosts
@@ -166,13 +168,13 @@ on 2 sh -ec 'HEARSAY_RPC_AUTH=$(cat /etc/hearsay/rpc.token) timeout 100 setpriv 
     HEARSAY_SELF_RPC_ADDR=127.0.0.1:7001 HEARSAY_SELF_TOKEN_FILE=/etc/hearsay/rpc.token hearsay members 2>&1 | grep -q "Authentication required"' ||
     fail 'a command sends the token to another agent'
 
-manual 'Keys' 1
+manual 'Rotate the key' 1
 says '\[3/3\]'
 grep -qF "$key" "$work/out" && fail 'the old key is still there'
 on 3 systemctl restart hearsay
 all_see 3
 
-manual 'Settings and labels' 1
+manual 'Change settings' 1
 says '^n1 .*rack=a1'
 
 manual 'Event handlers and checks' 1
@@ -219,7 +221,7 @@ for deb in "$debs"/hearsay_*.deb "$debs"/hearsay-http_*.deb; do
     dpkg-deb -R "$deb" "$work/older" && sed -i 's/^Version: .*/Version: 0.1.99/; s/(= [0-9.]*)/(= 0.1.99)/g' "$work/older/DEBIAN/control" &&
         dpkg-deb -Znone --root-owner-group -b "$work/older" "$work/over2/root/root/older/$(basename "$deb")" >/dev/null || fail "no older $deb"
 done
-manual 'Upgrade and roll back' 2
+manual 'Roll back' 1
 has_line "$work/over2/root/var/lib/dpkg/status" 'Version: 0\.1\.99' || fail 'the older version is not there'
 all_see 3
 
@@ -231,19 +233,25 @@ manual 'Logs, metrics and alerts' 2
 certify() { # NAME KEY CERTIFICATE
     on 3 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 90 -subj "/CN=$1" -keyout "$2" -out "$3" 2>/dev/null
 }
+logged_twice() {
+    [ "$(on 1 journalctl -t deploy -o cat | grep -c '^v42$')" -ge 2 ]
+}
 serves() { # NAME
     on 3 curl -skv https://127.0.0.1:7380/healthz 2>&1 | grep -q "subject: CN=$1"
 }
-manual 'Tokens and HTTPS' 1
+manual 'Local users' 1
 as_nobody 3 65534 hearsay members --rpc-auth @/etc/hearsay/rpc.token 2>/dev/null && fail 'nobody reads the token'
+manual 'Scoped tokens' 1
+all_see 3
+manual 'Scoped tokens' 2
+within 'the event of the CI system has run the handler again' logged_twice
 certify first /root/privkey.pem /root/fullchain.pem
-manual 'Tokens and HTTPS' 2
+manual 'HTTPS' 1
 serves first || fail 'no HTTPS'
 certify second /etc/hearsay/http.key /etc/hearsay/http.crt
 on 3 systemctl reload hearsay
 within 'the renewed certificate is served' serves second
 on 3 curl -skf -H "Authorization: Bearer $(on 1 cat /etc/hearsay/http-read.token)" https://127.0.0.1:7380/metrics >/dev/null || fail 'no metrics'
-manual 'Tokens and HTTPS' 3
 web_gets() { # PATH STATUS
     [ "$(on 3 curl -sk -o /dev/null -w '%{http_code}' -H "Authorization: Bearer $(on 3 cat /etc/hearsay/web.token)" "https://127.0.0.1:7380$1")" = "$2" ]
 }
@@ -292,9 +300,12 @@ within 'the new n3 has the data' has_data
 warned_only_of 'disk|n3'
 
 # A stranger has the key.
+for n in 1 2 3; do on "$n" systemctl stop hearsay; done
 on 1 sh -c 'hearsay keygen >/etc/hearsay/cluster.key'
 copy_key 2 3
-manual 'Recover' 1
+for n in 1 2 3; do
+    on "$n" sh -c 'rm -f /var/lib/hearsay/keyring.json && systemctl start hearsay' || fail "n$n does not start with the new key"
+done
 all_see 3
 [ "$(on 1 hearsay keys list | grep -c '\[[0-9]/3\]')" -eq 1 ] || fail 'an old key is still accepted'
 

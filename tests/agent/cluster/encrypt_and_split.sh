@@ -1,9 +1,10 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Encrypts a running cluster and then splits it, with the settings and files that doc/operations.md names: encrypt_and_split.sh PROGRAM PAGE.
+# Encrypts a running cluster and then splits it, with the settings and files that the manual names: encrypt_and_split.sh PROGRAM PAGE.
 # shellcheck disable=SC2016 # backticks of Markdown
 program=$(realpath "$1") page=$(realpath "$2")
+reference=$(dirname "$page")/reference/cluster.md
 AGENT="$program agent"
 # shellcheck source=tests/agent/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -58,7 +59,8 @@ done
 not "$program" inspect "$net.1" >out 2>&1 || fail 'n1 answers without the key'
 
 "$program" keygen >new.key
-files=$(sed -n 's/^2\. Remove \(.*\) from `.var.lib.hearsay`.*/\1/p' "$page" | sed 's/[`,]//g; s/ and / /')
+files=$(sed -n 's/^2\. Remove \(.*\) from `.var.lib.hearsay`.*/\1/p' "$reference" | sed 's/[`,]//g; s/ and / /')
+[ -n "$files" ] || fail 'the manual names no files to remove'
 for host in 3 4; do
     stop $host INT
     for file in $files; do

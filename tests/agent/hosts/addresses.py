@@ -30,8 +30,8 @@ def join(*seeds):
 
 
 def recipe(title):
-    """The block that follows this title in doc/operations.md."""
-    page = (Path(__file__).parent / "../../../doc/operations.md").read_text()
+    """The block that follows this title in doc/cluster.md."""
+    page = (Path(__file__).parent / "../../../doc/cluster.md").read_text()
     return page.split(f"**{title}.**")[1].split("```")[1].partition("\n")[2]
 
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# What a key rotation does to outdated key files and to absent devices (doc/operations.md, "Keys").
+# What a key rotation does to outdated key files and to absent devices (doc/reference/security.md, "Keys").
 import base64
 import json
 import os

@@ -1,14 +1,14 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Follows both ways of doc/security.md to shut a host out: shut_out.sh PROGRAM. The host never gets the new key, and no later write, even
+# Follows both ways of the manual to shut a host out: shut_out.sh PROGRAM. The host never gets the new key, and no later write, even
 # after a restart. The hosts share one network namespace, so the page's firewall rule there stands on every member.
 . "$(dirname "$0")/../../interop/own_net.sh"
 hearsay=$(realpath "$1")
 AGENT="$hearsay agent"
 # shellcheck source=tests/agent/lib.sh
 . "$(dirname "$0")/../lib.sh"
-page=$(dirname "$0")/../../../doc/security.md
+page=$(dirname "$0")/../../../doc/reference/security.md
 
 on() { # NUMBER COMMAND…
     target=$1
