@@ -299,12 +299,11 @@ has_data() {
 within 'the new n3 has the data' has_data
 warned_only_of 'disk|n3'
 
-# A stranger has the key.
-for n in 1 2 3; do on "$n" systemctl stop hearsay; done
+# The key is lost. tests/agent/security/shut_out.sh replaces it while all agents are stopped.
 on 1 sh -c 'hearsay keygen >/etc/hearsay/cluster.key'
 copy_key 2 3
 for n in 1 2 3; do
-    on "$n" sh -c 'rm -f /var/lib/hearsay/keyring.json && systemctl start hearsay' || fail "n$n does not start with the new key"
+    on "$n" sh -c 'rm -f /var/lib/hearsay/keyring.json && systemctl restart hearsay' || fail "n$n does not start with the new key"
 done
 all_see 3
 [ "$(on 1 hearsay keys list | grep -c '\[[0-9]/3\]')" -eq 1 ] || fail 'an old key is still accepted'
