@@ -72,7 +72,7 @@ bool postbox_put(struct postbox *box, postbox_function function, void *data)
     uv_mutex_lock(&box->mutex);
     *(box->first == NULL ? &box->first : &box->last->next) = post;
     box->last = post;
+    uv_async_send(&box->wake); /* under the lock, because the function may stop the node, which frees the box */
     uv_mutex_unlock(&box->mutex);
-    uv_async_send(&box->wake);
     return true;
 }

@@ -34,6 +34,8 @@ struct connections {
 bool connections_start(struct connections *s, struct door *door, int listener, const struct hearsay_address *bound, uint32_t streams_max,
                    uint32_t linger_ms);
 void connections_stop(struct connections *s);
+/* Closes a forked child's copies of all sockets. */
+void connections_forked(const struct connections *s);
 /* Goes on with listener, which listens at another address. */
 void connections_move(struct connections *s, int listener, const struct hearsay_address *bound);
 
