@@ -9,6 +9,7 @@ import pathlib
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Optional, Union
 
+from .arguments import as_bytes, encode_tags
 from .errors import Error
 from .events import Event, EventType
 
@@ -29,7 +30,7 @@ class Items:
 
     def send(self, name: str, payload: bytes) -> None:
         """Sends up to 1 MiB from memory. Every hearsay node gets a LARGE_EVENT."""
-        self._node._channel.ask("send_large_event", [_encode(name), payload])
+        self._node._channel.ask("send_large_event", [_encode(name), as_bytes("payload", payload)])
 
     def send_file(
         self,
@@ -45,10 +46,11 @@ class Items:
         ITEM. If this node is not among them, the result has no `path`.
         """
         source, target = _encode(path), _encode(pathlib.Path(path).name if name is None else name)
+        encode_tags(tags)  # checks their types
         if any("=" in key or "\n" in key + pattern for key, pattern in (tags or {}).items()):
             raise ValueError(f"{tags!r}: a tag must not contain a line break, and its key no =")
         lines = c.create_string_buffer(_encode("\n".join(f"{key}={pattern}" for key, pattern in (tags or {}).items())))
-        sent = self._node._request(EventType.ITEM, "send_item", [target, source], [False, keep], lines).take()
+        sent = self._node._request(EventType.ITEM, "send_item", [target, source], [False, keep or 0], lines).take()
         if not sent.is_ok:
             raise Error(sent.text)
         return sent

@@ -9,6 +9,7 @@ import time
 from typing import TYPE_CHECKING, Optional
 
 from . import native
+from .arguments import as_bytes
 from .errors import Busy, Closed, Error
 from .events import Event, EventType
 from .inbox import Result
@@ -51,9 +52,8 @@ class Messages:
         self._lock = threading.RLock()
 
     def send(self, member: str, payload: bytes, reliable: bool) -> Steps[Delivery]:
-        if not isinstance(payload, (bytes, bytearray, memoryview)):
-            raise TypeError(f"a message is bytes, not {type(payload).__name__}")
-        texts, delivery, channel = [native.name_of(member), bytes(payload)], Delivery(), self._node._channel
+        texts = [native.name_of(member, "member"), as_bytes("payload", payload)]
+        delivery, channel = Delivery(), self._node._channel
         if not reliable:
             yield channel.post("send_best_effort", texts)
             delivery._finish(False, "nobody confirms a best-effort message")
