@@ -12,6 +12,9 @@ static const struct route *find_route(struct call *call, const struct route **ot
     const char *path = call->request->path, *method = call_is_reading(call) ? "GET" : call->request->method;
     *other = NULL;
     for (const struct route *route = call->listener->api.routes; route->path != NULL; route++) {
+        if (route->kind == ROUTE_COMMAND && call->agent->config->has_http_commands <= 0) {
+            continue;
+        }
         size_t size = strlen(route->path);
         if (strncmp(path, route->path, size) != 0 || (route->path[size - 1] != '/' && path[size] != '\0')) {
             continue;
