@@ -4,7 +4,9 @@
  *
  *     GET /, /ui/…           the page
  *     GET /opening           the saved run with which the page opens, or null
+ *     GET /version           that of this program, as a JSON string
  *     POST /film?from=US     the film of the scenario in the body (sim/film/film.h)
+ *     POST /measurement      the spread model's figures for the setting in the body (measurement.h)
  *
  * A refusal is one line of text.
  */

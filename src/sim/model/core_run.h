@@ -3,6 +3,10 @@
  * The runs of the protocol core from which `sim advise` takes its figures. A run has fewer nodes, writes or bytes than asked if those would
  * cost too much, and its figures are then scaled. Cost is counted as work, not as time, so a seed gives the same answer on every machine.
  * A unit of work is an input of a node, or 200 bytes on the wire.
+ *
+ * The time of a write grows with the logarithm of the number of nodes. The traffic of a node stays the same, because each node of the run
+ * sends as many copies as it would in the whole cluster. The traffic between sites grows with the calls that go to another site.
+ * `./dev bench truth` checks the results with real agents.
  */
 #ifndef HEARSAY_SIM_CORE_RUN_H
 #define HEARSAY_SIM_CORE_RUN_H

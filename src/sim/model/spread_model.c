@@ -33,6 +33,11 @@ uint32_t spread_model_transmits(uint32_t multiplier, uint32_t nodes)
     return multiplier * digits;
 }
 
+uint32_t spread_model_default_trials(uint32_t nodes)
+{
+    return nodes <= 1000 ? 1000 : nodes <= 10000 ? 200 : nodes <= 100000 ? 20 : 3;
+}
+
 const char *spread_model_refuse(const struct spread_setting *setting)
 {
     if (setting->nodes < 2 || setting->nodes > SPREAD_NODES_MAX) {

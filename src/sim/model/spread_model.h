@@ -77,6 +77,8 @@ struct spread_result {
 
 /* Transmit limit of memberlist: multiplier * ceil(log10(n + 1)). */
 uint32_t spread_model_transmits(uint32_t multiplier, uint32_t nodes);
+/* So many trials that the figures are exact enough, and take seconds. */
+uint32_t spread_model_default_trials(uint32_t nodes);
 /* One sentence about what cannot be in this setting, or NULL. */
 const char *spread_model_refuse(const struct spread_setting *setting);
 /* Runs all trials on this many threads (0 = one per processor); the result does not depend on their number. is_done is told trials done

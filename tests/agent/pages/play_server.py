@@ -3,7 +3,6 @@
 #
 # The server of `hearsay sim play`, without a browser: play_server.py PROGRAM. Films, their replay, their limits, and the README's picture.
 import json
-import random
 import re
 import subprocess
 import sys
@@ -11,12 +10,10 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 sys.path.insert(1, f"{sys.path[0]}/..")
-from play_client import Server, replay
+from play_client import SMALL, Server, odd_scenarios, replay, spread, version
 from stage import play
 
 ROOT = Path(__file__).resolve().parents[3]
-SMALL = {"nodes": 8, "seed": 3, "duration": 12, "warm": True, "latency": 0.07, "options": {"store": 1},
-         "faults": [{"at": 1, "fault": "write", "nodes": "2-2"}, {"at": 2, "fault": "switch_off", "nodes": "3-3"}]}
 
 
 def a_film_is_the_run_of_sim_cluster(stage):
@@ -97,14 +94,24 @@ def each_limit_has_its_refusal(stage):
 
 
 def odd_scenarios_get_a_film_or_a_refusal(stage):
-    server, chance = Server(stage), random.Random(1)
-    odd = [None, True, -1, 0, 0.5, 1, 2, 7, 1e30, "1-2", "50%", "x", [], {}]
-    keys = [*SMALL, "loss", "duplication", "jitter", "bytes_per_second", "timer_grain", "play", "at", "for", "others", "spacing", "rate"]
-    for _ in range(150):
-        scenario = json.loads(json.dumps({**SMALL, "nodes": 4, "duration": 4}))
-        chance.choice([scenario, scenario, scenario["options"], *scenario["faults"]])[chance.choice(keys)] = chance.choice(odd)
+    server = Server(stage)
+    for scenario in odd_scenarios(150):
         status, text = server.ask("film", scenario)
         assert (status == 400 and text.count("\n") == 1) or (status == 200 and json.loads(text)["digest"]), (scenario, status, text)
+
+
+def a_measurement_is_the_run_of_sim_spread(stage):
+    server, setting = Server(stage), {"mode": "pull", "nodes": 100, "fanout": 3}
+    assert json.loads(server.ask("version")[1]) == version()
+    for mode in ("push", "pull", "push-pull", "central", "all-to-all"):
+        assert json.loads(server.ask("measurement", {**setting, "mode": mode})[1]) == spread(mode, 100, 3)
+
+    for change, words in [({"mode": "shout"}, '"mode" must be'), ({"nodes": 100001}, "from 2 to 100000"), ({"nodes": 10.5}, "whole number"),
+                          ({"fanout": 9}, "from 1 to 8"), ({"fanout": "3"}, '"fanout" must be'), ({"nodes": 3}, "smaller than the number")]:
+        status, text = server.ask("measurement", {**setting, **change})
+        assert status == 400 and words in text, (change, status, text)
+    assert [server.ask("measurement", body)[0] for body in (b"{", b"[]", None)] == [400, 400, 405]
+    assert server.ask("measurement", setting, Origin="http://gossip.example")[0] == 403
 
 
 def a_run_that_0_6_0_has_saved_opens(stage):
@@ -137,5 +144,5 @@ def the_picture_of_the_readme_can_be_made_again(stage):
 
 play([a_film_is_the_run_of_sim_cluster, the_heaviest_choice_of_the_menus_is_within_the_limits, each_limit_has_its_refusal,
       options_take_the_words_of_the_agent, a_restarted_node_learns_who_has_failed_meanwhile, each_mode_has_one_colour,
-      odd_scenarios_get_a_film_or_a_refusal, a_run_that_0_6_0_has_saved_opens,
+      odd_scenarios_get_a_film_or_a_refusal, a_measurement_is_the_run_of_sim_spread, a_run_that_0_6_0_has_saved_opens,
       the_commands_name_what_is_wrong, the_picture_of_the_readme_can_be_made_again])

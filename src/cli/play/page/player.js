@@ -3,7 +3,7 @@
 // Holds the scenario, its runs and the time. The picture is a function of the runs and the time, so pausing and rewinding only set the
 // time. An action edits the scenario, and the simulator films it again. A refused action changes nothing.
 //
-// A scene has:
+// A scene with a film has:
 //   begin, span, longest   when it begins, how much is filmed at once, and when it ends at the latest
 //   example, background    its scenario, and the faults that Clear keeps
 //   kinds, accepts         which loaded scenarios it can show
@@ -52,15 +52,17 @@ export class Player {
   later(job) {
     this.jobs++;
     this.draw();
-    this.#queue = this.#queue.then(job).catch((error) => {
-      this.isPaused = true;
-      this.scene?.showSettings(this.scenario);
-      this.view.tell(error.message, true);
-      if (error.name !== 'Error') reportError(error); // no refusal, but a fault of this page
-    }).finally(() => {
+    this.#queue = this.#queue.then(job).catch((error) => this.fail(error)).finally(() => {
       this.jobs--;
       this.draw();
     });
+  }
+
+  fail(error) {
+    this.isPaused = true;
+    if (this.story) this.scene.showSettings(this.scenario);
+    this.view.tell(error.message, true);
+    if (error.name !== 'Error') reportError(error); // no refusal, but a fault of this page
   }
 
   async #film(scene, scenario, from, earlier = []) {
@@ -84,8 +86,13 @@ export class Player {
     this.later(() => this.open(scene, {...NETWORK, duration: scene.begin + scene.span, ...scene.example}));
   }
 
+  // Such a scene has only summary, draw and connect. Without a story, the time stands still.
+  showWithoutFilm(scene) {
+    Object.assign(this, {scene, story: undefined});
+  }
+
   restart(edit) {
-    this.later(() => this.open(this.scene, edit(this.scenario)));
+    this.later(() => this.story && this.open(this.scene, edit(this.scenario)));
   }
 
   // An action in the past drops the faults that have not begun yet.

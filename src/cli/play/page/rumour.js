@@ -4,7 +4,7 @@
 // tree of who told whom. The rings are rounds.
 import {$, Pen, TAU, clamp, distance, polar, put, range, reducedMotion} from './pen.js';
 import {countUntil, message, nodeOf, rangeOf, underWay} from './run.js';
-import {count, name} from './words.js';
+import {count, name, number} from './words.js';
 
 const MODES = [{mode: 'push', motto: 'informed nodes tell'}, {mode: 'pull', motto: 'everybody asks'}, {mode: 'push-pull', motto: 'both in one call'}];
 const BEGIN = 5, WRITE_AT = 5.5, GLIDE = 0.35;
@@ -29,6 +29,9 @@ function anglesOf(run, heard) {
   return angles;
 }
 
+// A copy of the update, a request for updates, or an answer. A push without a key only carries the root hash for anti-entropy.
+const isOfRumour = (packet) => ['entry', 'store-pull', 'store-push-pull', 'store-ack', 'store-ack2'].some((type) => message(packet, type));
+
 function readRace(run, i) {
   const copies = run.packets.filter((p) => message(p, 'entry')), arrived = copies.filter((p) => !p.isLost);
   const byArrival = new Map(arrived.map((p) => [`${p.to} ${p.arrives}`, p])), heard = [];
@@ -40,6 +43,7 @@ function readRace(run, i) {
     rounds: (doneAt - WRITE_AT) / run.round,
     angles: anglesOf(run, heard),
     calls: run.packets.filter((p) => message(p, 'store-pull') || message(p, 'store-push-pull')),
+    messages: run.packets.filter((p) => p.t >= WRITE_AT && isOfRumour(p)),
     wasted: arrived.filter((p) => heard[p.to]?.by !== p).map((p) => ({t: p.arrives})).sort((a, b) => a.t - b.t),
   };
 }
@@ -47,6 +51,11 @@ function readRace(run, i) {
 function standing(race, now) {
   if (now >= race.doneAt) return `converged in ${race.rounds.toFixed(1)} rounds`;
   return `${countUntil(race.run.keys, now)} of ${race.run.nodes} know`;
+}
+
+function cost(race, until) {
+  const wasted = countUntil(race.wasted, until);
+  return `${count(countUntil(race.messages, until), 'message')}, ${number(wasted)} wasted ${wasted === 1 ? 'copy' : 'copies'}`;
 }
 
 function drawHead(pen, {mode, motto}) {
@@ -73,7 +82,7 @@ function drawPackets(pen, race, at, size, now) {
 
 function drawRace(race, lastRound, now) {
   const {mode, run, heard} = race, pen = Pen.begin(mode), knows = (node) => heard[node]?.t <= now;
-  const centre = [pen.width / 2, pen.height / 2 + 10], rim = Math.min(pen.width / 2 - 14, pen.height / 2 - 46);
+  const centre = [pen.width / 2, pen.height / 2 + 2], rim = Math.min(pen.width / 2 - 14, pen.height / 2 - 56);
   const size = clamp(rim * 2.2 / run.nodes, 2.4, 5.5);
   const radius = (t) => (rim - 18) * Math.sqrt(clamp((t - WRITE_AT) / run.round / lastRound));
   const arrived = (node) => reducedMotion.matches ? 1 : 1 - (1 - clamp((now - heard[node].t) / GLIDE)) ** 3;
@@ -99,9 +108,9 @@ function drawRace(race, lastRound, now) {
   });
 
   if (hasBegun && round > 0 && now < race.doneAt) pen.pill(`round ${round}`, polar(centre, radius(WRITE_AT + round * run.round), 0), mode);
-  pen.text(standing(race, now), [16, pen.height - 18], {size: 15, colour: mode, align: 'left', weight: 700, most: pen.width - 110});
-  pen.text(`${countUntil(race.wasted, front)} wasted`, [pen.width - 16, pen.height - 18], {size: 12, colour: 'dim', align: 'right'});
-  put(pen.canvas, 'ariaLabel', `${mode}: ${standing(race, now)}`);
+  pen.text(standing(race, now), [16, pen.height - 38], {size: 15, colour: mode, align: 'left', weight: 700});
+  pen.text(cost(race, front), [16, pen.height - 17], {align: 'left', most: pen.width - 32});
+  put(pen.canvas, 'ariaLabel', `${mode}: ${standing(race, now)}; ${cost(race, front)}`);
 }
 
 function drawChart({races, lastRound}, now) {
@@ -170,8 +179,9 @@ export const rumour = {
     }
 
     const [first, second, third] = done, rounds = (race) => race.rounds.toFixed(1);
-    const wasted = races.map((race) => `${countUntil(race.wasted, race.doneAt)} with ${race.mode}`);
-    const lesson = scenario.options.store_eager === 0 ? `Copies for nodes that knew already: ${wasted.join(', ')}.` :
+    const [push, pull, both] = races.map((race) => number(countUntil(race.messages, race.doneAt)));
+    const lesson = scenario.options.store_eager === 0 ?
+      `Push sent ${push} messages, pull ${pull} and push-pull ${both}. Push wastes copies, and pull has to keep asking.` :
       'Eager copies do not wait for a round, so the mode hardly matters.';
     return `All ${nodes} nodes knew after ${rounds(first)} rounds with ${first.mode}, ${rounds(second)} with ${second.mode} and ` +
       `${rounds(third)} with ${third.mode}. ${lesson}`;
