@@ -29,7 +29,8 @@ class Arguments(unittest.TestCase):
         os.chdir(folder.name)
 
     def start(self, number: int, **options: Any) -> Any:
-        node = hearsay.Node(f"n{number}", **{"bind": f"{NET}.{number}", **options})
+        options.setdefault("bind", f"{NET}.{number}")
+        node = hearsay.Node(f"n{number}", **options)
         self.addCleanup(node.close, timeout=0.05)
         return node
 
@@ -103,8 +104,8 @@ class Arguments(unittest.TestCase):
 
     def test_a_wrong_type_names_the_option_and_the_right_type(self) -> None:
         wrong: list[tuple[str, object, str]] = [
-            ("retry_join_ms", 1000.0, "retry_join_ms must be an int, not float"),
-            ("probe_interval_ms", "1s", "probe_interval_ms must be an int, not str"),
+            ("retry_join_ms", 1000.0, "retry_join_ms must be an int, not float; choose 0 to 4294967295 ms"),
+            ("probe_interval_ms", "1s", "probe_interval_ms must be an int, not str; choose 0 to 3600000 ms"),
             ("store", "yes", "store must be a bool, not str"),
             ("report_items", 0.5, "report_items must be a bool, not float"),
             ("tags", {"port": 80}, "tags['port'] must be a str, not int"),
