@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
  * What being looked at costs an agent of a quiet cluster: metrics scraped every second, and one viewer with the page open (the stream of
- * events, the status every 2 s, all members every 10 s), each request on a connection of its own. CPU of that one agent as a share of a core.
+ * events, the status every 2 s, all members every 10 s), each request on a connection of its own. CPU of that one agent as a share of a
+ * core.
+ *
+ * Also what an event costs the agent that sends it, over HTTP beside RPC: its CPU time for each event of a client that keeps its
+ * connection.
  */
 #include "bench/agents.h"
+#include "bench/median.h"
 #include "bench/report.h"
 
 #include <arpa/inet.h>
@@ -18,17 +23,29 @@
 
 #define PORT 7380
 #define ROUNDS 2 /* without and with, in turns, so that what else the machine does hits both */
+#define EVENT_ROUNDS 9
+#define EVENT_PAYLOAD "sixteen bytes..." /* as rpc_event sends it */
 
 static char address[24];
 
-static int ask(const char *path)
+static int connect_to_agent(void)
 {
     struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(PORT)};
-    char request[256];
     int fd = socket(AF_INET, SOCK_STREAM, 0);
     inet_pton(AF_INET, address, &to.sin_addr);
+    if (connect(fd, (struct sockaddr *)&to, sizeof to) != 0) {
+        close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+static int ask(const char *path)
+{
+    char request[256];
+    int fd = connect_to_agent();
     int size = snprintf(request, sizeof request, "GET %s HTTP/1.1\r\nHost: %s:%d\r\nConnection: close\r\n\r\n", path, address, PORT);
-    if (connect(fd, (struct sockaddr *)&to, sizeof to) != 0 || send(fd, request, (size_t)size, MSG_NOSIGNAL) != size) {
+    if (fd >= 0 && send(fd, request, (size_t)size, MSG_NOSIGNAL) != size) {
         close(fd);
         return -1;
     }
@@ -76,14 +93,73 @@ static pid_t start_viewer(void)
     return viewer;
 }
 
-static void write_config(char *path)
+static void write_config(char *path, bool has_commands)
 {
     int fd = mkstemp(path);
     FILE *f = fd < 0 ? NULL : fdopen(fd, "w");
-    if (f == NULL || fprintf(f, "{\"http_addr\": \"%s:%d\"}\n", address, PORT) < 0 || fclose(f) != 0) {
+    const char *commands = has_commands ? "true" : "false";
+    if (f == NULL || fprintf(f, "{\"http_addr\": \"%s:%d\", \"http_commands\": %s}\n", address, PORT, commands) < 0 || fclose(f) != 0) {
         fprintf(stderr, "bench: cannot write %s\n", path);
         exit(1);
     }
+}
+
+/* ---- events ---- */
+
+static bool fire_over_http(int fd)
+{
+    char text[1024];
+    int size = snprintf(text, sizeof text, "POST /v1/events/bench HTTP/1.1\r\nHost: %s:%d\r\nContent-Length: %zu\r\n\r\n%s", address, PORT,
+                        strlen(EVENT_PAYLOAD), EVENT_PAYLOAD);
+    if (send(fd, text, (size_t)size, MSG_NOSIGNAL) != size) {
+        return false;
+    }
+
+    for (size_t used = 0; memchr(text, '}', used) == NULL;) { /* the body comes in one piece */
+        ssize_t got = recv(fd, text + used, sizeof text - used, 0);
+        if (got <= 0) {
+            return false;
+        }
+        used += (size_t)got;
+    }
+    return strncmp(text, "HTTP/1.1 200 ", 13) == 0;
+}
+
+/* http is a connection, or -1 for RPC. */
+static double measure_event_us(struct agents *a, int http, unsigned count)
+{
+    double before_ms = agents_cpu_ms(a, 0);
+    for (unsigned i = 0; i < count; i++) {
+        bool is_sent = http >= 0 ? fire_over_http(http) : rpc_event(&a->at[0].rpc, "bench");
+        if (!is_sent) {
+            report_failure("the agent has refused an event");
+        }
+    }
+    return (agents_cpu_ms(a, 0) - before_ms) * 1000 / count;
+}
+
+static void compare_events(unsigned count)
+{
+    char path[] = "/tmp/hearsay-bench-http.XXXXXX";
+    struct agents a = {.kind = AGENTS_HEARSAY, .count = 3, .first_config = path, .is_quiet = true};
+    write_config(path, true);
+    report_progress("events");
+    agents_gather(&a);
+    unlink(path);
+
+    double over_http[EVENT_ROUNDS], over_rpc[EVENT_ROUNDS];
+    int http = connect_to_agent();
+    if (http < 0) {
+        report_failure("the agent does not answer over HTTP");
+    }
+    for (unsigned round = 0; round < EVENT_ROUNDS; round++) {
+        over_http[round] = measure_event_us(&a, http, count);
+        over_rpc[round] = measure_event_us(&a, -1, count);
+    }
+    close(http);
+    agents_stop(&a);
+
+    report_ratio("CPU of an event over HTTP", "us", median(over_http, EVENT_ROUNDS), "RPC", median(over_rpc, EVENT_ROUNDS), 2);
 }
 
 int main(int argc, char **argv)
@@ -93,7 +169,8 @@ int main(int argc, char **argv)
     struct agents a = {.kind = AGENTS_HEARSAY, .count = flags.is_quick ? 10 : 100, .first_config = path};
     double seconds = flags.is_quick ? 10 : 30, share[2] = {0, 0};
     snprintf(address, sizeof address, "127.%d.240.1", 65 + (int)getpid() % 150);
-    write_config(path);
+    compare_events(flags.is_quick ? 1000 : 5000);
+    write_config(path, false);
     report_progress("agents");
     agents_gather(&a);
     unlink(path);
