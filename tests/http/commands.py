@@ -244,7 +244,7 @@ def bad_requests_name_the_remedy(stage):
         (413, "delete another", "PUT", "/v1/self/tags/x", b"x" * 512),
         (400, "put it after", "DELETE", "/v1/self/tags/", None),
         (400, "send it as the body", "POST", "/v1/self/services", None),
-        (400, "line 1", "POST", "/v1/self/services", "name=web"),
+        (400, "correct its JSON definition: line 1", "POST", "/v1/self/services", "name=web"),
         (400, "prot", "POST", "/v1/self/services", '{"name": "web", "prot": 80}'),
         (400, "configuration", "POST", "/v1/self/services", script),
         (400, "remove it there", "DELETE", "/v1/self/services/configured", None),
