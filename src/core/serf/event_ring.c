@@ -22,15 +22,38 @@ void event_ring_deinit(struct event_ring *ring, const struct hearsay_allocator *
         clear_event_slot(&ring->slots[i], memory);
     }
     memory_free(memory, ring->slots);
+    memory_free(memory, ring->spare);
 }
 
-struct event_slot *event_ring_claim(struct event_ring *ring, struct turn *turn, uint64_t ltime)
+static bool reserve_slots(struct event_ring *ring, struct turn *turn)
 {
     if (ring->slots == NULL) {
         ring->slots = memory_zeros(turn->memory, ring->slot_count * sizeof *ring->slots);
     }
-    if (ring->slots == NULL) {
-        turn->counters->drop_no_memory++;
+    turn->counters->drop_no_memory += ring->slots == NULL;
+    return ring->slots != NULL;
+}
+
+static bool reserve_spare(struct event_ring *ring, struct turn *turn, const struct serf_user_event *event)
+{
+    size_t size = sizeof *ring->spare + event->name.size + event->payload.size;
+    if (ring->spare == NULL || ring->spare_size != size) {
+        memory_free(turn->memory, ring->spare);
+        ring->spare = memory_resize(turn->memory, NULL, size);
+        ring->spare_size = size;
+    }
+    turn->counters->drop_no_memory += ring->spare == NULL;
+    return ring->spare != NULL;
+}
+
+bool event_ring_reserve(struct event_ring *ring, struct turn *turn, const struct serf_user_event *event)
+{
+    return reserve_slots(ring, turn) && reserve_spare(ring, turn, event);
+}
+
+struct event_slot *event_ring_claim(struct event_ring *ring, struct turn *turn, uint64_t ltime)
+{
+    if (!reserve_slots(ring, turn)) {
         return NULL;
     }
 
@@ -77,17 +100,15 @@ bool event_ring_has(const struct event_ring *ring, uint64_t ltime, uint32_t hash
     return remembered != NULL;
 }
 
-struct remembered_event *event_ring_add(struct event_slot *slot, struct turn *turn, const struct serf_user_event *event)
+struct remembered_event *event_ring_add(struct event_ring *ring, struct event_slot *slot, struct turn *turn,
+                                        const struct serf_user_event *event)
 {
-    if (slot->count >= EVENT_RING_SLOT_MAX) {
-        return NULL;
-    }
-    struct remembered_event *added = memory_resize(turn->memory, NULL, sizeof *added + event->name.size + event->payload.size);
-    if (added == NULL) {
-        turn->counters->drop_no_memory++;
+    if (slot->count >= EVENT_RING_SLOT_MAX || !reserve_spare(ring, turn, event)) {
         return NULL;
     }
 
+    struct remembered_event *added = ring->spare;
+    ring->spare = NULL;
     *added = (struct remembered_event){.heard_at = turn->host_now,
                                        .hash = event_offer_hash(event),
                                        .name_size = (uint32_t)event->name.size,

@@ -41,9 +41,13 @@ struct event_slot {
 struct event_ring {
     struct event_slot *slots; /* NULL until the first event */
     uint32_t slot_count;
+    struct remembered_event *spare; /* room for the next event, or NULL */
+    size_t spare_size;
 };
 
 void event_ring_deinit(struct event_ring *ring, const struct hearsay_allocator *memory);
+/* Makes sure that the ring has the memory to claim a slot and to add this event. Returns false if memory is out. */
+bool event_ring_reserve(struct event_ring *ring, struct turn *turn, const struct serf_user_event *event);
 /* Returns the slot for this Lamport time, and forgets the events of an earlier time in it. Returns NULL if memory is out. */
 struct event_slot *event_ring_claim(struct event_ring *ring, struct turn *turn, uint64_t ltime);
 /* Returns NULL if the slot lacks the event. */
@@ -51,7 +55,8 @@ struct remembered_event *event_ring_find(const struct event_slot *slot, const st
 /* Does the ring have the event that an offer names? */
 bool event_ring_has(const struct event_ring *ring, uint64_t ltime, uint32_t hash);
 /* Appends a copy of the event. The caller sets its state and its origin. NULL if the slot is full, or memory is out. */
-struct remembered_event *event_ring_add(struct event_slot *slot, struct turn *turn, const struct serf_user_event *event);
+struct remembered_event *event_ring_add(struct event_ring *ring, struct event_slot *slot, struct turn *turn,
+                                        const struct serf_user_event *event);
 /* The result points into the remembered event. */
 struct serf_user_event event_ring_read(const struct event_slot *slot, const struct remembered_event *remembered);
 
