@@ -130,6 +130,23 @@ static void a_minority_of_wrong_clocks_changes_nothing(struct rng *rng)
     HOLDS(item_clock_majority_ms(&pair, now) == 0, "it passes another member's majority on");
 }
 
+/* The steady clock of a paused virtual machine stands still, so the clocks that it has heard seem recent, and are behind. */
+static void a_majority_outruns_old_clocks_only_if_our_own_agrees(struct rng *rng)
+{
+    const uint64_t before_ms = 1800000000000, after_ms = before_ms + 120000 + rng_below(rng, 86400000), now = 5000000;
+    bool was_paused = rng_below(rng, 2) == 0; /* otherwise the majority is that of two fast clocks */
+    struct item_clock clock = {0};
+    for (uint32_t slot = 1; slot <= ITEM_CLOCK_PEERS; slot++) {
+        item_clock_hear(&clock, now, slot, before_ms, before_ms);
+    }
+
+    uint64_t found_ms, right_ms = was_paused ? after_ms : before_ms;
+    item_clock_set(&clock, now, right_ms);
+    item_clock_hear(&clock, now + 1000, 1, after_ms, after_ms);
+    (void)item_clock_time(&clock, now + 1000, ITEM_CLOCK_PEERS, &found_ms);
+    HOLDS(found_ms + 1000 > right_ms && found_ms < right_ms + 1000, "the time is %llu", (unsigned long long)found_ms);
+}
+
 static void retire(void *context, struct item_record *r)
 {
     (void)context;
@@ -168,6 +185,7 @@ int main(int argc, char **argv)
         {"every evicted item had to go", every_evicted_item_had_to_go},
         {"other names do not displace what replaced a kept version", other_names_do_not_displace_what_replaced_a_kept_version},
         {"a minority of wrong clocks changes nothing", a_minority_of_wrong_clocks_changes_nothing},
+        {"a majority outruns old clocks only if our own agrees", a_majority_outruns_old_clocks_only_if_our_own_agrees},
     };
     return property_main(argc, argv, properties, sizeof properties / sizeof properties[0]);
 }
