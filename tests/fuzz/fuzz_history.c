@@ -117,6 +117,12 @@ static enum repair_kind put_position(struct writer *w, uint8_t history, uint64_t
     position.age_ms = some_age_ms();
     position.sender = bytes_of_string(ONE_OF(names));
     repair_message_put_position(w, &position);
+    if (one_in(3)) {
+        struct repair_reminder reminder = {.ltime = some_number(), .lacks_ack = true};
+        reminder.id = (uint32_t)some_number();
+        reminder.lacks_answer = one_in(2);
+        repair_message_put_reminder(w, &reminder);
+    }
     return REPAIR_POSITIONS;
 }
 

@@ -182,7 +182,7 @@ static void a_replaced_line_gives_its_route_back(void **state)
     assert_int_equal(third->cells, 1);
 }
 
-/* This shows a limit that doc/hubs.md states. */
+/* This shows a limit that internals/hubs.md states. */
 static void two_replaced_lines_lose_the_route_until_the_next_frame(void **state)
 {
     (void)state;

@@ -112,6 +112,28 @@ static void compare_message(struct hearsay_bytes bytes, const struct repair_mess
     vector_expect_bytes(writer_bytes(&whole), bytes, "the message, written again");
 }
 
+static void a_reminder_follows_a_position_and_is_too_short_to_be_taken_for_one(void **state)
+{
+    static const uint8_t expected[REPAIR_REMINDER_BYTES] = {0, 0, 0, 0, 0, 0, 1, 2, 0, 0, 3, 4, 2};
+    uint8_t body[REPAIR_POSITION_BYTES + REPAIR_REMINDER_BYTES];
+    struct writer w = writer_of(body, sizeof body);
+    (void)state;
+    repair_message_put_position(&w, &(struct repair_position){1, 7, 2, 0, bytes_of_string("n1")});
+    repair_message_put_reminder(&w, &(struct repair_reminder){.ltime = 0x102, .id = 0x304, .lacks_answer = true});
+    assert_memory_equal(body + w.size - sizeof expected, expected, sizeof expected);
+
+    struct repair_position position;
+    struct repair_reminder reminder;
+    struct reader r = reader_of(writer_bytes(&w));
+    assert_false(repair_message_take_reminder(&r, &reminder));
+    assert_true(repair_message_next_position(&r, &position));
+
+    struct reader of_older_release = r;
+    assert_false(repair_message_next_position(&of_older_release, &position));
+    assert_true(repair_message_take_reminder(&r, &reminder));
+    assert_true(reminder.ltime == 0x102 && reminder.id == 0x304 && reminder.lacks_answer && !reminder.lacks_ack);
+}
+
 static void every_kind_is_read_and_written_as_released(void **state)
 {
     (void)state;
@@ -142,6 +164,7 @@ static void every_kind_is_read_and_written_as_released(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(every_kind_is_read_and_written_as_released)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(every_kind_is_read_and_written_as_released),
+                                       cmocka_unit_test(a_reminder_follows_a_position_and_is_too_short_to_be_taken_for_one)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

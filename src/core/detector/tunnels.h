@@ -2,7 +2,7 @@
  *
  * A tunnel carries datagrams over TCP. Where datagrams do not reach a member (survey.h), a copy of each goes through a connection, and the
  * member sends its own back the same way. The datagram still leaves over UDP: the protocol tolerates duplicates, so a tunnel that stalls
- * does no harm. Tunnels open on demand, and the one that was idle longest makes room for a new one. doc/reference/wire-policy.md has the
+ * does no harm. Tunnels open on demand, and the one that was idle longest makes room for a new one. internals/membership-wire.md has the
  * messages.
  *
  * Differs: memberlist falls back to TCP for pings only. Its rumours then wait for the next exchange of lists.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The bits that crash detection sets in the field "Hearsay" of pings and acks. Several files of the detector share them.
- * doc/reference/wire-policy.md lists all bits of the field.
+ * internals/membership-wire.md lists all bits of the field.
  */
 #ifndef HEARSAY_DETECTOR_WATCH_WORDS_H
 #define HEARSAY_DETECTOR_WATCH_WORDS_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Answers the queries by which `status`, `why` and `spread` ask a member, and writes its problems and facts as JSON.
- * doc/reference/wire-policy.md describes the pages of documents, and doc/problems.md the list of problems.
+ * internals/membership-wire.md describes the pages of documents, and doc/problems.md the list of problems.
  */
 #include "core/diagnosis/diagnosis.h"
 

@@ -23,6 +23,11 @@
 
 enum history_kind { HISTORY_EVENTS, HISTORY_NOTICES, HISTORY_LARGE, HISTORY_KINDS };
 
+/* The numbers of a node's own last events in two of its histories; 0 = none. */
+struct last_events {
+    uint64_t small, large;
+};
+
 /* A large event begins with a unique number (8 bytes) and the size of its name (1 byte). The name and the payload follow. */
 #define HISTORY_LARGE_HEAD 9
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The abilities that pings and acks announce beyond those of the public header. A node uses an extension only with members that announce
- * it. The bits are part of the wire format (doc/reference/wire-policy.md). membership/abilities.h stores them for each member, except those
+ * it. The bits are part of the wire format (internals/membership-wire.md). membership/abilities.h stores them for each member, except those
  * marked "not kept".
  */
 #ifndef HEARSAY_WIRE_ABILITY_BITS_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Encodes and decodes a program's messages to one member, in a datagram or in the frames of a link. doc/reference/wire-policy.md has the
+ * Encodes and decodes a program's messages to one member, in a datagram or in the frames of a link. internals/membership-wire.md has the
  * layout and what the fields mean.
  */
 #ifndef HEARSAY_WIRE_DIRECT_MESSAGE_H

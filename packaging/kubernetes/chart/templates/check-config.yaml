@@ -27,7 +27,7 @@
 {{- range $name, $value := $given }}
 {{- $range := get $known.numbers $name }}
 {{- if not $range }}
-{{- include "hearsay.refuse" (printf "%s.%s is no option of the agent: doc/configuration.md lists the options" $path $name) }}
+{{- include "hearsay.refuse" (printf "%s.%s is no option of the agent: doc/reference/options.md lists the options" $path $name) }}
 {{- else if eq $name "store_mode" }}
 {{- if not (regexMatch "^\"?([123]|push|pull|push-pull)\"?$|^true$" (toJson $value)) }}
 {{- include "hearsay.refuse" (printf "%s.store_mode must be push, pull or push-pull" $path) }}
