@@ -129,12 +129,6 @@ static bool read_common(struct spread_setting *setting, bool *is_memberlist)
     return read_stop(setting, is_memberlist);
 }
 
-/* So many that it is exact enough and takes seconds. */
-static uint32_t default_trials(uint32_t count)
-{
-    return count <= 1000 ? 1000 : count <= 10000 ? 200 : count <= 100000 ? 20 : 3;
-}
-
 /* All combinations, as far as they make a difference: *ways for each size. False after saying why. */
 static bool read_settings(struct spread_run *runs, size_t *count, size_t *ways)
 {
@@ -158,7 +152,7 @@ static bool read_settings(struct spread_run *runs, size_t *count, size_t *ways)
         s.nodes = (uint32_t)size[i / fanout_count / mode_count];
         s.mode = mode[i / fanout_count % mode_count];
         s.fanout = (uint32_t)fanout[f];
-        s.trials = s.trials > 0 ? s.trials : default_trials(s.nodes);
+        s.trials = s.trials > 0 ? s.trials : spread_model_default_trials(s.nodes);
         s.stop_after = is_memberlist ? spread_model_transmits(4, s.nodes) : s.stop_after;
         s.has_load = is_compared || plot != NULL || s.nodes <= LOAD_NODES_MAX;
         if (s.mode > SPREAD_PUSH_PULL && f > 0) {
