@@ -5,7 +5,7 @@
 export const name = (node) => `n${node + 1}`;
 export const number = (n) => n.toLocaleString('en');
 export const count = (n, thing) => `${number(n)} ${thing}${n === 1 ? '' : 's'}`;
-export const seconds = (t) => `${t.toFixed(1)} s`;
+export const seconds = (t) => `${t.toFixed(1)}\u00a0s`;
 
 const MESSAGES = {
   'ping': () => 'a ping',
