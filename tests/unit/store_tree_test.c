@@ -699,6 +699,74 @@ static void any_single_allocation_may_fail(void **state)
     }
 }
 
+/* ---- memory follows the data ---- */
+
+static void give_numbered(struct store *s, unsigned number, uint64_t hlc, bool is_tombstone)
+{
+    char key[24];
+    snprintf(key, sizeof key, "k%u", number);
+    struct hearsay_entry entry = {.key = bytes_of_string(key), .version = {hlc, 1}, .is_tombstone = is_tombstone};
+    assert_int_equal(give(s, &entry), STORE_NEWER);
+}
+
+static void indexes_and_heaps_shrink_when_most_keys_have_gone(void **state)
+{
+    (void)state;
+    enum { COUNT = 40000, KEEP_ONE_IN = 50 };
+    struct store s;
+    store_start(&s, &memory_system);
+    for (unsigned i = 0; i < COUNT; i++) {
+        give_numbered(&s, i, MOMENT(0, 1), false);
+    }
+    assert_non_null(order_find(&s.order, bytes_of(NULL, 0), false));
+    uint64_t full_order = order_memory(&s.order);
+
+    for (unsigned i = 0; i < COUNT; i++) {
+        if (i % KEEP_ONE_IN != 0) {
+            give_numbered(&s, i, MOMENT(0, 2), true);
+        }
+    }
+    merkle_seal(&s.merkle, EPOCH_0);
+    assert_false(store_purge(&s, MOMENT(1, 0), UINT32_MAX));
+
+    assert_in_range(s.index.places, COUNT / KEEP_ONE_IN, 4 * COUNT / KEEP_ONE_IN);
+    assert_in_range(order_memory(&s.order), 1, full_order / 8);
+    assert_in_range(s.dead.capacity, 0, COUNT / 16);
+
+    unsigned listed = 0;
+    for (struct entry *e = order_find(&s.order, bytes_of(NULL, 0), false); e != NULL; e = order_find(&s.order, entry_key(e), true)) {
+        assert_ptr_equal(store_find(&s, entry_place(&s.keys, entry_key(e)), entry_key(e)), e);
+        listed++;
+    }
+    assert_int_equal(listed, COUNT / KEEP_ONE_IN);
+    store_deinit(&s);
+}
+
+/* Each seal leaves the steady key's newest write waiting, so the journal is never empty. */
+static void the_journal_shrinks_after_a_burst_while_one_key_keeps_changing(void **state)
+{
+    (void)state;
+    enum { COUNT = 40000, STEADY = COUNT, EPOCHS = 6 };
+    struct store s;
+    store_start(&s, &memory_system);
+    for (unsigned i = 0; i < COUNT; i++) {
+        give_numbered(&s, i, MOMENT(0, 1), false);
+    }
+    uint64_t in_burst = merkle_memory(&s.merkle);
+
+    for (unsigned epoch = 0; epoch < EPOCHS; epoch++) {
+        give_numbered(&s, STEADY, MOMENT(epoch + 1, 1), false);
+        merkle_seal(&s.merkle, EPOCH_0 + epoch);
+        assert_int_equal(s.merkle.unsettled, 1);
+    }
+    assert_in_range(merkle_memory(&s.merkle), 1, in_burst / 10);
+
+    merkle_seal(&s.merkle, EPOCH_0 + EPOCHS);
+    assert_int_equal(merkle_root(&s.merkle).count, COUNT + 1);
+    assert_int_equal(merkle_root(&s.merkle).sum.lo, s.digest);
+    store_deinit(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -716,6 +784,8 @@ int main(void)
         cmocka_unit_test(keys_are_listed_though_memory_is_out),
         cmocka_unit_test(a_chunk_that_could_not_be_cut_takes_more_keys),
         cmocka_unit_test(any_single_allocation_may_fail),
+        cmocka_unit_test(indexes_and_heaps_shrink_when_most_keys_have_gone),
+        cmocka_unit_test(the_journal_shrinks_after_a_burst_while_one_key_keeps_changing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
