@@ -617,6 +617,37 @@ static void a_purge_line_needs_no_marker_to_reach_the_disk(void **state)
     assert_int_equal(h->empty, 1);
 }
 
+/* The head of an entry has only a few bits for its sizes. */
+static void the_largest_entries_are_kept_and_larger_ones_are_refused(void **state)
+{
+    struct host *h = *state;
+    static uint8_t bytes[2 * HEARSAY_VALUE_MAX + 1];
+    for (size_t i = 0; i < sizeof bytes; i++) {
+        bytes[i] = (uint8_t)(i % 251);
+    }
+    struct hearsay_bytes value = bytes_of(bytes, HEARSAY_VALUE_MAX);
+    struct hearsay_bytes loaded = bytes_of(bytes, HEARSAY_KEY_MAX), written = bytes_of(bytes + 1, HEARSAY_KEY_MAX);
+    struct hearsay_entry_version version = {(uint64_t)NOON << 16, 1};
+
+    hearsay_destroy(h->node);
+    begin(h);
+    struct hearsay_entry entry = {.key = loaded, .value = bytes_of(bytes, sizeof bytes), .version = version};
+    assert_int_equal(hearsay_store_load(h->node, &entry), HEARSAY_ERR_TOO_LARGE);
+    entry = (struct hearsay_entry){.key = bytes_of(bytes, 2 * HEARSAY_KEY_MAX + 1), .version = version};
+    assert_int_equal(hearsay_store_load(h->node, &entry), HEARSAY_ERR_ENTRY_KEY);
+    entry = (struct hearsay_entry){.key = loaded, .value = value, .version = version};
+    assert_int_equal(hearsay_store_load(h->node, &entry), HEARSAY_OK);
+
+    hearsay_set_wall_clock(h->node, h->now, NOON);
+    assert_int_equal(hearsay_put(h->node, h->now, written, value, 1000, 1, NULL), HEARSAY_OK);
+    assert_true(hearsay_get(h->node, loaded, &entry) && bytes_equal(entry.value, value) && entry.expires_hlc == 0);
+    assert_true(hearsay_get(h->node, written, &entry) && bytes_equal(entry.value, value) && entry.expires_hlc != 0);
+
+    wait(h, 2 * SECOND);
+    assert_false(hearsay_get(h->node, written, &entry));
+    assert_int_equal(stats_of(h).bytes, 2 * HEARSAY_KEY_MAX + HEARSAY_VALUE_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -635,6 +666,7 @@ int main(void)
         HOST(a_purge_line_goes_to_the_disk_at_once),
         HOST(a_purge_line_needs_no_marker_to_reach_the_disk),
         HOST(any_single_allocation_may_fail),
+        HOST(the_largest_entries_are_kept_and_larger_ones_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
