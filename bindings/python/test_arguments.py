@@ -53,6 +53,9 @@ class Arguments(unittest.TestCase):
         self.start(2, seeds=first.address).wait_ready(PATIENCE)
         until(lambda: len(first.members()) == 2)
 
+    def test_the_agents_name_for_seeds_leads_to_ours(self) -> None:
+        self.assertRaisesRegex(hearsay.Error, 'no option "retry_join"; use seeds=', self.start, 1, retry_join=[f"{NET}.2"])
+
     def test_a_key_may_be_the_text_of_keygen(self) -> None:
         first = self.start(1, keys=[KEY])
         for number, keys in enumerate(([KEY_TEXT], KEY_TEXT, KEY, [KEY_TEXT.encode()], [f"\ufeff{KEY_TEXT.strip()}\r\n"]), 2):
