@@ -14,6 +14,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass
@@ -209,31 +210,95 @@ def burst() -> None:
             server.process.kill()
 
 
+def packed(value: int | str | dict[str, Any]) -> bytes:
+    """As much of MessagePack as a write needs."""
+    if isinstance(value, int):
+        return b"\xce" + value.to_bytes(4, "big")
+    if isinstance(value, str):
+        return (bytes([0xa0 + len(value)]) if len(value) < 32 else b"\xda" + len(value).to_bytes(2, "big")) + value.encode()
+    return bytes([0x80 + len(value)]) + b"".join(packed(name) + packed(field) for name, field in value.items())
+
+
+def store_figure(agent: Server, name: str) -> int:
+    return int(json.loads(agent.ask("GET", "/v1/store"))["store"][name])
+
+
+Write = tuple[str, str | None]  # a key and its value; None deletes it
+
+
+def pipe_to_agents(agents: list[Server], writes: list[Write], entries: int) -> None:
+    """Pipelines the writes into the first agent, and waits until all have so many entries."""
+    requests = [packed({"Command": "handshake", "Seq": 0}) + packed({"Version": 1})]
+    for seq, (name, value) in enumerate(writes, 1):
+        command, body = ("kv-delete", {"Key": name}) if value is None else ("kv-put", {"Key": name, "Value": value})
+        requests.append(packed({"Command": command, "Seq": seq}) + packed(body))
+
+    with socket.create_connection((agents[0].address, 7373), timeout=120) as client:
+        threading.Thread(target=client.sendall, args=(b"".join(requests),), daemon=True).start()
+        mark, tail, left = packed("Error"), b"", len(requests)  # each answer has the mark once
+        while left > 0:
+            answers = tail + (client.recv(1 << 20) or sys.exit(f"bench {NAME}: the agent has closed the connection"))
+            left -= answers.count(mark)
+            tail = answers[1 - len(mark):]
+
+    wait_for(lambda: all(store_figure(agent, "entries") == entries for agent in agents), 0.2)
+
+
+def pipe_to_redis(name: str, servers: list[Server], writes: list[Write], entries: int) -> None:
+    commands = (["DEL", k] if value is None else ["SET", k, value] for k, value in writes)
+    text = "".join(f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words) for words in commands)
+    output(f"{name}-cli", "-h", servers[0].address, "--pipe", text=text)
+    wait_for(lambda: all(int(output(f"{name}-cli", "-h", server.address, "dbsize")) == entries for server in servers), 0.2)
+
+
+def settled_mib(servers: list[Server], meanwhile: Callable[[], Any] = lambda: None) -> float:
+    """The memory of the largest server, once it has not fallen for eight seconds."""
+    samples: list[float] = []
+    while len(samples) < 40 or samples[-1] < samples[-40] - 1:
+        samples.append(max(server.mib("VmRSS") for server in servers))
+        meanwhile()
+        time.sleep(0.2)
+    return samples[-1]
+
+
 def replicate() -> None:
-    """CPU of three nodes for a pipelined write of a new key, in memory and without a cipher. It includes the gossip and the seals that follow."""
-    count, rounds = 100000, 1 if IS_QUICK else 3
-    agents = hearsay(3, "", has_key=False)
+    """Three nodes take a million new keys, in memory and without a cipher. Their CPU includes the gossip and the seals that follow.
+
+    Then nine of ten keys are deleted and purged, while one key keeps changing. A fresh agent with the remaining keys is the floor.
+    """
+    each, rounds = 100000, 2 if IS_QUICK else 10
+    flags = "--set tombstone_grace_ms=1000"
+    agents = hearsay(3, flags, has_key=False)
     name = next((name for name in ("valkey", "redis") if shutil.which(f"{name}-server")), "")
     servers = redis(name, 3) if name else []
+    keys = [f"{i // each:04}/{i % each * 2654435761 % 2**32:011}" for i in range(rounds * each)]
     time.sleep(3)
 
-    def our_us(first: int) -> float:
-        path, before = write_keys(first, count), cpu_s(agents)
-        import_file(agents[0], path)
-        await_keys(agents, first + count)
-        time.sleep(6)
-        return (cpu_s(agents) - before) * 1e6 / count
+    ours, theirs = cpu_s(agents), cpu_s(servers)
+    for first in range(0, len(keys), each):  # in turns, so that other load on the machine slows both
+        writes: list[Write] = [(k, os.urandom(32).hex()) for k in keys[first:first + each]]
+        pipe_to_agents(agents, writes, first + each)
+        if name:
+            pipe_to_redis(name, servers, writes, first + each)
+    wait_for(lambda: all(store_figure(agent, "unsettled") == 0 for agent in agents), 1)
+    ours, theirs = ((cpu_s(nodes) - before) * 1e6 / len(keys) for nodes, before in ((agents, ours), (servers, theirs)))
 
-    def their_us(first: int) -> float:
-        commands = "".join(f"*3\r\n$3\r\nSET\r\n$16\r\n{key(i)}\r\n$64\r\n{os.urandom(32).hex()}\r\n" for i in range(first, first + count))
-        before = cpu_s(servers)
-        output(f"{name}-cli", "-h", servers[0].address, "--pipe", text=commands)
-        for server in servers:
-            wait_for(lambda: int(output(f"{name}-cli", "-h", server.address, "dbsize")) == first + count)
-        return (cpu_s(servers) - before) * 1e6 / count
+    is_judged = name != "" and not IS_QUICK
+    row("a write on three nodes", "us CPU", ours, name, theirs, 2.2 if is_judged else None)
+    row(f"memory with {len(keys):,} keys", "MiB", settled_mib(agents), name, max((server.mib("VmRSS") for server in servers), default=1),
+        1.35 if is_judged else None)
+    if IS_QUICK:
+        return
 
-    costs = [(our_us(i * count), their_us(i * count) if name else 1) for i in range(rounds)]
-    row("a write on three nodes", "us CPU", median(cost[0] for cost in costs), name, median(cost[1] for cost in costs), 3 if name else None)
+    def write_steady_key() -> bool:
+        return bool(agents[1].ask("PUT", f"/v1/kv/{keys[0]}", os.urandom(32).hex()))
+
+    pipe_to_agents(agents, [(k, None) for i, k in enumerate(keys) if i % 10 != 0], len(keys) // 10)
+    wait_for(lambda: write_steady_key() and all(store_figure(agent, "tombstones") == 0 for agent in agents), 0.2)
+    [fresh] = hearsay(1, f"{flags} --join {agents[0].address}", has_key=False)
+    await_keys([fresh], len(keys) // 10)
+    after = settled_mib(agents, write_steady_key)
+    row("memory after nine of ten have gone", "MiB", after, "fresh agent", settled_mib([fresh], write_steady_key), 2)
 
 
 def start() -> None:

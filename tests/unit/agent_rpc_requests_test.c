@@ -167,6 +167,35 @@ static void bytes_may_come_one_by_one(void **state)
     assert_false(session.is_closing);
 }
 
+/* Each piece holds more requests than one run takes, and ends in the middle of another. */
+static void pipelined_requests_are_answered_in_order(void **state)
+{
+    (void)state;
+    enum { COUNT = 5 * SESSION_AT_ONCE, PIECE = 4001 };
+    struct text all = {0};
+    ready();
+    for (uint64_t seq = 1; seq <= COUNT; seq++) {
+        begin("force-leave", seq);
+        fields_write(&request, FIELDS(field_str("Node", "nobody")));
+        text_put(&all, request.data, request.size);
+    }
+
+    for (size_t at = 0; at < all.size; at += PIECE) {
+        session_feed(&session, all.data + at, all.size - at < PIECE ? all.size - at : PIECE);
+    }
+    while (session.has_more) {
+        session_resume(&session);
+    }
+
+    struct reader r = answers();
+    for (uint64_t seq = 1; seq <= COUNT; seq++) {
+        expect_header(&r, seq, "");
+    }
+    assert_int_equal(reader_left(&r), 0);
+    assert_int_equal(session.input.size, 0);
+    text_deinit(&all);
+}
+
 static void requests_need_a_handshake(void **state)
 {
     (void)state;
@@ -815,6 +844,7 @@ int main(void)
         WITH_NODE(requests_after_the_handshake_are_bounded),
         WITH_NODE(garbage_closes_or_waits_and_never_more),
         WITH_NODE(damaged_requests_do_no_harm),
+        WITH_NODE(pipelined_requests_are_answered_in_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -74,3 +74,11 @@ void hearsay_pool_share_members(struct hearsay_pool *pool)
 {
     pool->shares_members = true;
 }
+
+void hearsay_move_entries(struct hearsay_node *node)
+{
+    if (node->replica != NULL) {
+        compaction_force(&node->replica->compaction);
+        (void)hearsay_compact_store(node);
+    }
+}
