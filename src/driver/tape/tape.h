@@ -37,6 +37,8 @@ struct tape;
 
 /* Truncates the file. NULL on failure, with errno set. */
 struct tape *tape_open(const char *path);
+/* The errno of the last write to the file, or 0. tape may be NULL. */
+int tape_error(const struct tape *tape);
 void tape_close(struct tape *tape);
 /* Puts a cipher in front of *cipher that records the nonces. *cipher must outlive the node. */
 void tape_listen(struct tape *tape, struct hearsay_cipher *cipher);
