@@ -15,6 +15,8 @@ struct logging {
     struct metrics metrics;
     uint64_t lines_reported; /* dropped lines of the event log that the log has mentioned */
     uint64_t attachment;     /* the last one that the log has covered; see core/turn/hub_view.h */
+    bool was_stuck;          /* the file of the event log could not be written at the last look */
+    int tape_error;          /* at the last look */
 };
 
 bool logging_open(struct logging *logging, struct agent *agent, char *error, size_t size);

@@ -32,6 +32,8 @@ bool sink_reopen(const struct sink *sink, const char *path, char *error, size_t 
 void sink_detach(struct sink *sink);
 /* Why lines are dropped. */
 const char *sink_trouble(const struct sink *sink);
+/* Has the last write to its file failed? The lines wait until one succeeds. */
+bool sink_is_stuck(const struct sink *sink);
 void sink_deinit(struct sink *sink);
 /* line ends with '\n'. Answers whether something is left over: call sink_retry later. */
 bool sink_put(struct sink *sink, const char *line, size_t size);

@@ -159,6 +159,12 @@ bool snapshot_open(struct snapshot *s, const char *path, bool rejoins, struct pl
     if (path == NULL) {
         return true;
     }
+
+    struct stat facts;
+    if (stat(path, &facts) == 0 && S_ISFIFO(facts.st_mode)) { /* reading it would wait for ever */
+        return TEXT_FAIL(error, size, "snapshot %s is a pipe; give a regular file", path);
+    }
+
     s->path = must(strdup(path));
     s->fd = open_locked(path, 0, error, size);
     if (s->fd < 0 || !read_former_life(s, places, error, size)) {
@@ -306,8 +312,7 @@ bool snapshot_flush(struct snapshot *s, char *error, size_t size)
  * written in place: it is a device, is mounted singly, or lies in a folder that we cannot write. */
 static bool replace(struct snapshot_write *write)
 {
-    struct stat facts;
-    if (fstat(write->fd, &facts) == 0 && !S_ISREG(facts.st_mode)) {
+    if (disk_is_stream(write->path)) {
         return false;
     }
     char *path = text_format("%s.compact", write->path);

@@ -68,8 +68,8 @@ bool kv_await_complete(uint64_t timeout_ms, const char *outcome, bool *is_stale)
 /* Shows every entry whose key begins with prefix, in the order of the keys, until visit answers false. False when not all were shown. */
 typedef bool (*kv_visit)(void *context, const struct kv_item *item);
 bool kv_walk(struct hearsay_bytes prefix, bool has_values, kv_visit visit, void *context);
-/* Writes all entries as lines, and counts them. False after saying why. */
-bool kv_export(FILE *out, uint64_t *count);
+/* Writes all entries as lines, and counts them. False after saying why, with name as the name of the file. */
+bool kv_export(FILE *out, const char *name, uint64_t *count);
 /* Puts such lines, or those of a backup; answers the exit code. */
 int kv_import(struct lines *in, const char *name, bool is_backup);
 

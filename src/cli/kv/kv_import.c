@@ -37,6 +37,11 @@ static const char *read_line(struct line *line, json_t *object, const char *text
     if (object != NULL || text[strspn(text, " \t")] == '[') {
         return "this begins an array; write one object on each line, for example with `jq -c '.[]'`";
     }
+
+    const char *start = text + strspn(text, " \t");
+    if (start[0] == '{' && start[1 + strspn(start + 1, " \t")] == '\0') {
+        return "this object spans several lines; each line must be one entry, such as " LINE_FORM;
+    }
     document_explain(text, size, problem, cause, sizeof cause);
     return cause;
 }

@@ -186,7 +186,7 @@ static int walk(struct client *client, struct listing *l, struct hearsay_bytes p
             return command_fail("the agent sent an invalid list");
         }
         show_progress(l, !is_more);
-        if (ferror(stdout)) {
+        if (l->visit == NULL && ferror(stdout)) {
             return command_fail("cannot write: %s", strerror(errno));
         }
     }
@@ -217,12 +217,6 @@ static int run_list(int count, char **arguments)
     return list(&l, count, arguments);
 }
 
-static bool write_one(void *context, const struct kv_item *item)
-{
-    line_write(context, item);
-    return !ferror((FILE *)context);
-}
-
 bool kv_walk(struct hearsay_bytes prefix, bool has_values, kv_visit visit, void *context)
 {
     struct listing l = {.visit = visit, .context = context, .has_values = has_values};
@@ -232,24 +226,32 @@ bool kv_walk(struct hearsay_bytes prefix, bool has_values, kv_visit visit, void 
     return is_done;
 }
 
-static bool count_one(void *context, const struct kv_item *item)
+struct exporting {
+    FILE *out;
+    const char *name;
+    uint64_t count;
+};
+
+static bool export_one(void *context, const struct kv_item *item)
 {
-    struct listing *all = context;
+    struct exporting *all = context;
     all->count++;
-    return write_one(all->context, item);
+    line_write(all->out, item);
+    return !ferror(all->out) || COMMAND_FAIL_FALSE("cannot write %s: %s", all->name, strerror(errno));
 }
 
-bool kv_export(FILE *out, uint64_t *count)
+bool kv_export(FILE *out, const char *name, uint64_t *count)
 {
-    struct listing all = {.context = out};
-    bool is_done = kv_walk(bytes_of_string(""), true, count_one, &all);
+    struct exporting all = {.out = out, .name = name};
+    bool is_done = kv_walk(bytes_of_string(""), true, export_one, &all);
     *count = all.count;
     return is_done;
 }
 
 static int run_export(int count, char **arguments)
 {
-    struct listing l = {.visit = write_one, .context = stdout, .has_values = true,
+    struct exporting all = {.out = stdout, .name = "the output"};
+    struct listing l = {.visit = export_one, .context = &all, .has_values = true,
                         .is_terminal = isatty(STDERR_FILENO) != 0 && isatty(STDOUT_FILENO) == 0};
     return list(&l, count, arguments);
 }

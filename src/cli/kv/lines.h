@@ -11,6 +11,8 @@
 #include <hearsay/services.h>
 #include <jansson.h>
 
+#define LINE_FORM "{\"key\":\"…\",\"value\":\"BASE64\"}" /* for errors */
+
 struct line {
     struct hearsay_bytes key, value;
     uint64_t ttl_ms; /* what is left of it; 0 = it stays */
