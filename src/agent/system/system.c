@@ -4,6 +4,7 @@
  */
 #include "agent/agent.h"
 #include "agent/base/disk_queue.h"
+#include "agent/config/seeds.h"
 #include "agent/config/tags.h"
 #include "driver/seek.h"
 
@@ -31,14 +32,18 @@ void agent_save_tags(struct agent *agent, const struct taglist *tags, agent_kept
 struct errand {
     agent_joined done;
     void *user;
+    uint16_t missing_port; /* see seeds_missing_port */
 };
 
 static void on_joined(void *user, const struct seek_round *round)
 {
     struct errand errand = *(struct errand *)user;
     free(user);
-    errand.done(errand.user, round->contacted + round->found_self,
-                round->found_self ? NULL : round->error); /* as in Serf, it may join itself */
+
+    const char *error = round->found_self ? NULL : round->error; /* as in Serf, it may join itself */
+    char *hinted = error != NULL && errand.missing_port != 0 ? text_format("%s; " SEEDS_PORT_HINT, error, errand.missing_port) : NULL;
+    errand.done(errand.user, round->contacted + round->found_self, hinted != NULL ? hinted : error);
+    free(hinted);
 }
 
 void agent_join(struct agent *agent, const char *const *peers, size_t count, bool replay, agent_joined done, void *user)
@@ -48,6 +53,6 @@ void agent_join(struct agent *agent, const char *const *peers, size_t count, boo
         return;
     }
     struct errand *errand = must(malloc(sizeof *errand));
-    *errand = (struct errand){done, user};
+    *errand = (struct errand){done, user, seeds_missing_port(agent->config, peers, count)};
     seek_seeds(agent->uv, HEARSAY_SEEDS_ONCE, peers, count, replay, on_joined, errand);
 }

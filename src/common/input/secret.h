@@ -18,6 +18,8 @@ enum secret_form {
 bool secret_is_path(const char *value);
 /* The file that it names, or NULL. */
 const char *secret_path(const char *value);
+/* Is value the path of a file, with the @ before it forgotten? */
+bool secret_lacks_at_sign(const char *value);
 /* The secret that value is or names, to be wiped and freed with secret_forget. An empty value is an empty secret, an empty file is a
  * mistake. what is for error lines. NULL with a line in error. */
 char *secret_read(const char *value, enum secret_form form, const char *what, char *error, size_t size);
