@@ -149,7 +149,8 @@ bool party_is_unexplained(const struct incidents *all, uint32_t party)
 void incident_quote(const struct evidence *e, struct incident *incident, const struct fact *f)
 {
     if (f->text != NULL) {
-        incident_prove(incident, "%s reports: %s", e->parties[f->observer].shown, f->text);
+        bool has_full_stop = f->text[0] != '\0' && f->text[strlen(f->text) - 1] == '.'; /* the findings of doctor have none */
+        incident_prove(incident, "%s reports: %s%s", e->parties[f->observer].shown, f->text, has_full_stop ? "" : ".");
     }
 }
 

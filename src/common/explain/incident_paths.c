@@ -120,8 +120,8 @@ static void prove(const struct evidence *e, struct incident *incident, const str
     if (end->sent > 0) {
         incident_prove(incident, "%llu of %llu pings to or from %s got no answer.", (unsigned long long)end->lost,
                        (unsigned long long)end->sent, e->parties[first].shown);
-    } else if (example->text != NULL) {
-        incident_prove(incident, "%s reports: %s", e->parties[example->observer].shown, example->text);
+    } else {
+        incident_quote(e, incident, example);
     }
     if (2 * incident->member_count >= listed && are_all_from_outside(e, paths)) {
         incident_prove(incident,

@@ -107,6 +107,18 @@ static void put_observation(const struct evidence *e, uint32_t member, struct te
     }
 }
 
+/* Only the member's own report tells a pause or a restart from a cut. Without it, the connections to it still say something. */
+static const char *cause_of_past_failure(const struct evidence *e, uint32_t member, int64_t silent_ms)
+{
+    if (tally_of(e, member, FACTS(REFUSED), silent_ms).facts > 0) {
+        return "Its host refused connections meanwhile, so its process was gone, or a firewall rejected them.";
+    }
+    if (tally_of(e, member, FACTS(TIMED_OUT), silent_ms).facts > 0) {
+        return "It answered on no path meanwhile, so its host was down or cut off.";
+    }
+    return "The cause is not known.";
+}
+
 static void put_health(const struct evidence *e, uint32_t member, struct text *out)
 {
     const char *name = e->parties[member].shown;
@@ -116,7 +128,8 @@ static void put_health(const struct evidence *e, uint32_t member, struct text *o
     if (relayed != NULL) {
         conclusion_add(out, "%s is alive, but answers %s only through relays.", name, e->parties[relayed->observer].shown);
     } else if (failed.facts > 0) {
-        conclusion_add(out, "%s failed %s ago, and is back. The cause is not known.", name, SPAN_WORDS(e->now_ms - failed.last_ms));
+        conclusion_add(out, "%s failed %s ago, and is back. %s", name, SPAN_WORDS(e->now_ms - failed.last_ms),
+                       cause_of_past_failure(e, member, failed.newest->first_ms));
     } else if (refuted.facts > 0) {
         conclusion_add(out, "%s is well now. It refuted a suspicion %s ago.", name, SPAN_WORDS(e->now_ms - refuted.last_ms));
     } else if (e->parties[member].reply == REPLY_UNHEARD) {

@@ -232,6 +232,7 @@ const struct incident_rule incident_rules[] = {
     {"failed-watch", .of_facts = find_notes, CAUSE_WATCH_FAILED, FACTS(WATCH_FAILED)},
     {"orphan", .of_facts = find_notes, CAUSE_ORPHAN, FACTS(ORPHAN)},
     {"handler-timeout", .of_facts = find_notes, CAUSE_HANDLER_TIMEOUT, FACTS(HANDLER_TIMEOUT)},
+    {"handler-failed", .of_facts = find_notes, CAUSE_HANDLER_FAILED, FACTS(HANDLER_FAILED)},
 
     {"past", .of_member = rule_past},
     {"healed-cuts", .of_cluster = find_healed_cuts},

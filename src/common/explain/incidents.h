@@ -55,6 +55,7 @@ enum cause {
     CAUSE_WATCH_FAILED,
     CAUSE_ORPHAN,
     CAUSE_HANDLER_TIMEOUT,
+    CAUSE_HANDLER_FAILED,
     /* These are over. */
     CAUSE_MOVED,
     CAUSE_RESTARTED,
