@@ -2,6 +2,7 @@
  *
  * hearsay status: is the cluster healthy? The problems of all members, the members by state, services in trouble and the store.
  */
+#include "agent/base/text.h"
 #include "cli/clock.h"
 #include "cli/columns.h"
 #include "cli/plain.h"
@@ -17,7 +18,7 @@
 #define WAIT_MS 10000
 #define ROWS_SHOWN 8 /* of each list, unless --all */
 
-static bool is_whole;
+static bool is_whole, wants_readiness;
 
 /* ---- asking: each function returns NULL after saying why ---- */
 
@@ -113,13 +114,31 @@ static void print_incident(const json_t *status, const json_t *one)
     print_indented("", PROBLEM_FIELD(one, "remedy"));
 }
 
+/* A problem's text is that of its first reporter, and "This node" would be misread at another agent. */
+static void print_problem_text(const json_t *status, const json_t *p)
+{
+    static const char *const subjects[] = {"This node", "This agent"};
+    const char *text = PROBLEM_FIELD(p, "text"), *reporter = json_string_value(json_array_get(json_object_get(p, "nodes"), 0));
+    bool is_of_other = reporter != NULL && strcmp(reporter, PROBLEM_FIELD(status, "node")) != 0;
+
+    for (size_t i = 0; i < sizeof subjects / sizeof subjects[0] && is_of_other; i++) {
+        if (strncmp(text, subjects[i], strlen(subjects[i])) == 0) {
+            char name[PROBLEM_TEXT], *named = text_format("%s%s", problem_tame(reporter, name), text + strlen(subjects[i]));
+            print_indented("", named);
+            free(named);
+            return;
+        }
+    }
+    print_indented("", text);
+}
+
 /* Problems in a row share an equal remedy. next may be NULL. */
 static void print_problem(const json_t *status, const json_t *p, const json_t *next)
 {
     char text[PROBLEM_TEXT], age[16];
     printf("%-8s  %s for %s, reported by %s\n", PROBLEM_FIELD(p, "severity"), PROBLEM_FIELD(p, "id"),
            problem_age(status, p, "since_ms", age), problem_nodes(p, text));
-    print_indented("", PROBLEM_FIELD(p, "text"));
+    print_problem_text(status, p);
     if (!json_equal(json_object_get(p, "remedy"), json_object_get(next, "remedy"))) {
         print_indented("", PROBLEM_FIELD(p, "remedy"));
     }
@@ -207,11 +226,16 @@ static void print_services(const json_t *status)
     print_rest(list);
 }
 
+static void print_agent(const json_t *status)
+{
+    printf("agent     %s, %s\n", PROBLEM_FIELD(status, "node"), json_is_true(json_object_get(status, "ready")) ? "ready" : "not ready");
+}
+
 static void print_status(const json_t *status)
 {
     const json_t *members = json_object_get(status, "members"), *store = json_object_get(status, "store");
     print_statements(status);
-    printf("agent     %s, %s\n", PROBLEM_FIELD(status, "node"), json_is_true(json_object_get(status, "ready")) ? "ready" : "not ready");
+    print_agent(status);
     printf("members   %lld alive, %lld suspect, %lld failed, %lld left\n", number_of(members, "alive"), number_of(members, "suspect"),
            number_of(members, "failed"), number_of(members, "left"));
     if (!json_is_object(store)) {
@@ -223,9 +247,46 @@ static void print_status(const json_t *status)
     print_services(status);
 }
 
+/* Prints the agent's line of the full status, and the problems that keep it from being ready. */
+static void print_readiness(const json_t *own)
+{
+    const json_t *problems = json_object_get(own, "problems");
+    print_agent(own);
+
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        const json_t *p = json_array_get(problems, i);
+        if (json_is_true(json_object_get(p, "blocks_readiness"))) {
+            print_indented("", PROBLEM_FIELD(p, "text"));
+            print_indented("", PROBLEM_FIELD(p, "remedy"));
+        }
+    }
+}
+
+/* The agent answers from its own list, so a silent member causes no wait. */
+static int run_ready(struct client *client)
+{
+    json_t *own = ask_for_json(client, "document", FIELDS(field_str("Name", "problems")));
+    if (own == NULL) {
+        return EXIT_FAILED;
+    }
+
+    bool is_ready = json_is_true(json_object_get(own, "ready"));
+    if (command_is_json) {
+        plain_print_json(FIELDS(field_str("node", PROBLEM_FIELD(own, "node")), field_bool("ready", is_ready)), 2);
+    } else {
+        print_readiness(own);
+    }
+    json_decref(own);
+    return is_ready ? EXIT_DONE : EXIT_FAILED;
+}
+
 static int run_status(struct client *client)
 {
     client->unsupported = "this agent keeps no list of problems: ask a newer hearsay agent, or run `hearsay doctor`";
+    if (wants_readiness) {
+        return run_ready(client);
+    }
+
     json_t *status = ask_for_status(client);
     if (status == NULL) {
         return EXIT_FAILED;
@@ -243,6 +304,7 @@ static int run_status(struct client *client)
 
 static const struct flag flags[] = {
     {"all", FLAG_SWITCH, &is_whole, NULL, "also show the symptoms of incidents, and do not shorten long lists"},
+    {"ready", FLAG_SWITCH, &wants_readiness, NULL, "only ask whether this agent is ready, and exit with 0 if it is"},
     COMMAND_FORMAT_FLAG("how to print (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
@@ -255,7 +317,8 @@ const struct command command_status = {
     .text =
         "  Asks all members what is wrong, and prints each cause with its remedy, the worst first. Then it shows the members by state,\n"
         "  the store and the services in trouble. Exit code 0: no problems, 1: problems, or no answer.\n\n"
-        "    hearsay status\n",
+        "    hearsay status\n"
+        "    until hearsay status --ready; do sleep 1; done\n",
     .flags = flags,
     .run_bare = client_run,
     .talk = run_status,
