@@ -57,6 +57,19 @@ def only_a_newer_file_brings_a_replaced_key_back(stage: Stage) -> None:
     assert host.restart_with(B, 10) == [B]
 
 
+def an_ignored_file_gets_the_advice_to_touch_it(stage: Stage) -> None:
+    host = rotated_twice(stage)
+    host.restart_with(A, -10)  # nobody has changed the file
+    host.restart_with(C, 10)
+    assert "touch the key file" not in host.log.read_text()
+
+    assert host.restart_with(B, -10) == [C]
+    assert "[WARN] agent: the key file is ignored" in host.log.read_text() and "touch the key file" in host.log.read_text()
+    host.stop()
+    host.key_file.touch()
+    assert host.start().keyring() == [B]
+
+
 def an_outdated_file_does_not_change_the_primary_key(stage: Stage) -> None:
     host = rotated_twice(stage, "--keep-old")
     assert host.restart_with(B, -10)[0] == C
@@ -155,4 +168,5 @@ def a_device_that_has_the_new_key_may_miss_the_switch(stage: Stage) -> None:
 play_side_by_side([a_rotation_waits_for_a_failed_device, the_old_key_rescues_a_device_after_a_forced_rotation,
                    a_device_that_has_the_new_key_may_miss_the_switch, only_a_newer_file_brings_a_replaced_key_back,
                    an_outdated_file_does_not_change_the_primary_key, an_old_file_moves_a_host_to_another_cluster_and_back,
-                   a_key_in_an_argument_is_never_outdated, the_stored_sample_opens, a_full_list_drops_its_oldest_key])
+                   a_key_in_an_argument_is_never_outdated, the_stored_sample_opens, a_full_list_drops_its_oldest_key,
+                   an_ignored_file_gets_the_advice_to_touch_it])
