@@ -91,7 +91,7 @@ def serve(stage: Stage, number: int, pem: Optional[Path] = None) -> str:
 
 def requests_are_as_defined(stage: Stage) -> None:
     pem = certificate(stage)
-    plain, other, secret = serve(stage, 8), serve(stage, 9), serve(stage, 8, pem)
+    plain, other, other_port, secret = serve(stage, 8), serve(stage, 9), serve(stage, 8), serve(stage, 8, pem)
     a = Agent(stage, "a", 1).start(SSL_CERT_FILE=str(pem), http_proxy=f"http://{NET}.9:1")
     assert "libcurl" not in Path(f"/proc/{a.process.pid}/maps").read_text()
     key = {"header": {"X-Key": ["k"]}}
@@ -111,6 +111,13 @@ def requests_are_as_defined(stage: Stage) -> None:
         ({"http": f"https://{plain}"}, "critical", "no answer"),
         ({"http": f"http://{plain}/to//there", **key}, "passing", f"GET /there {NET}.8 None k"),
         ({"http": f"http://u:p@{plain}/to/http://{other}/there", **key}, "passing", f"GET /there {NET}.9 None None"),
+        ({"http": f"http://u:p@{plain}/to//to//there"}, "passing", f"GET /there {NET}.8 Basic dTpw"),
+        ({"http": f"http://u:p@{plain}/to/http://{plain}/there"}, "passing", f"GET /there {NET}.8 Basic dTpw"),
+        ({"http": f"http://u:p@{plain}/to/http://v:q@{plain}/there"}, "passing", f"GET /there {NET}.8 Basic djpx"),
+        ({"http": f"http://u:p@{plain}/to///{other}/there"}, "passing", f"GET /there {NET}.9 None"),
+        ({"http": f"http://u:p@{plain}/to/http://{other_port}/there"}, "passing", f"GET /there {NET}.8 None"),
+        ({"http": f"http://u:p@{plain}/to/http://{other}/to//there"}, "passing", f"GET /there {NET}.9 None"),
+        ({"http": f"https://u:p@{secret}/to/http://{plain}/there", "tls_skip_verify": True}, "passing", f"GET /there {NET}.8 None"),
         ({"http": f"http://{plain}/to//there", "disable_redirects": True}, "critical", "302"),
         ({"http": f"http://{plain}/to/ftp://{other}/"}, "critical", "cannot follow"),
         ({"http": f"http://{plain}/loop"}, "critical", "302"),
