@@ -65,7 +65,8 @@ static int run(int count, char **arguments)
     }
     if (error[0] != 0) {
         squeeze(error);
-        return command_fail("could not join: %s", error);
+        bool names_failure = strncmp(error, "cannot join", strlen("cannot join")) == 0;
+        return command_fail("%s%s", names_failure ? "" : "could not join: ", error);
     }
     int number = contacted(client);
     if (number >= 0) {

@@ -79,5 +79,6 @@ const struct command command_tags = {
             "  change. Otherwise it holds until the next restart or reload.\n\n"
             "    hearsay tags --set role=web --delete draining\n",
     .flags = flags,
+    .advice = "set a tag with --set KEY=VALUE, or delete one with --delete KEY",
     .run_bare = run,
 };

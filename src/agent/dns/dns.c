@@ -107,7 +107,7 @@ bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struc
     if (problem != 0) {
         snprintf(error, size, "cannot listen for DNS on %s: %s%s", ADDRESS_TEXT(&dns->bound), uv_strerror(problem),
                  problem == UV_EADDRINUSE ? "; another server is there: choose another --dns-addr"
-                 : problem == UV_EACCES   ? "; ports below 1024 need the right to: choose another, such as 8600"
+                 : problem == UV_EACCES   ? "; a port below 1024 needs the capability CAP_NET_BIND_SERVICE: grant it, or use port 8600"
                                           : "");
         return false; /* dns_close follows */
     }
