@@ -20,6 +20,8 @@ struct congestion {
 void congestion_on_false_alarm(struct detector *d, const struct turn *turn);
 /* Is the node holding back? */
 bool congestion_holds(const struct detector *d, const struct turn *turn);
+/* Is the link congested, or was it within the last minute? */
+bool congestion_is_recent(const struct detector *d, const struct turn *turn);
 /* May a full link have lost the probe of this member? Not if it is known to answer quickly. */
 bool congestion_explains_loss(const struct detector *d, const struct turn *turn, uint32_t slot);
 
