@@ -39,12 +39,26 @@ class Check:
         return self.finished > 0 and self.spent_s * self.batch / self.finished > seconds
 
 
+def usual_clusters(other_shares: int) -> list[Check]:
+    """Most people run 3 to 100 nodes with the default options, so those get a little more than half of the time."""
+    tenth = other_shares // 10 + 1
+    search = SEARCH + ' --default-options'
+    return [
+        Check('usual small', search + ' --nodes 3..12 --duration 240', 20, tenth),
+        Check('usual medium', search + ' --nodes 13..29 --duration 240', 4, 2 * tenth),
+        Check('usual large', search + ' --nodes 30..100 --duration 240', 1, 4 * tenth),
+        Check('usual store', search + ' --store --nodes 3..12 --duration 240', 5, 2 * tenth),
+        Check('usual store large', search + ' --store --nodes 13..100 --duration 120 --writes 2', 1, tenth),
+    ]
+
+
 def all_checks() -> list[Check]:
     stories = [Check('story ' + path.name[len('story_'):-len('_test')], f'{path.relative_to(BUILD)} --seed {{first}}', 1, 1)
                for path in sorted(BUILD.glob('tests/*/story_*_test'))]
-    return [
+    unusual = [
         Check('histories', 'tests/sim/histories --seed {first} --depth 4', 1, 12),
         Check('search small', SEARCH + ' --nodes 4..10 --duration 240', 20, 12),
+        Check('search medium', SEARCH + ' --nodes 11..29 --duration 240', 4, 6),
         Check('search large', SEARCH, 1, 8),
         Check('search store', SEARCH + ' --store --nodes 3..5 --duration 240', 10, 20),
         Check('search store large', SEARCH + ' --store --nodes 6..40 --duration 120 --writes 2', 1, 4),
@@ -57,6 +71,7 @@ def all_checks() -> list[Check]:
         *(Check(f'fuzz {name}', f'tests/fuzz/fuzz_{name} --seeds {{first}}..{{last}}', 100, 1) for name in ('clients', 'history', 'members')),
         *stories,
     ]
+    return [*usual_clusters(sum(check.share for check in unusual)), *unusual]
 
 
 @dataclass

@@ -181,6 +181,24 @@ static void draw_fast_detection(uint64_t seed, struct search_draft *draft)
     }
 }
 
+/* Keeps what every operator chooses: a key, a store and a disk. The short retentions of old data stay too, since they stand for days. */
+static void undo_tuning(struct search_draft *draft)
+{
+    struct hearsay_options *o = &draft->cluster.node, drawn = *o;
+    hearsay_options_lan(o);
+
+    o->keys[0] = drawn.keys[0];
+    o->key_count = drawn.key_count;
+    o->store = drawn.store;
+    o->store_durable = drawn.store_durable;
+    o->store_secret[0] = drawn.store_secret[0];
+
+    if (draft->has_old_data) {
+        o->forget_after_ms = drawn.forget_after_ms;
+        o->tombstone_grace_ms = drawn.tombstone_grace_ms;
+    }
+}
+
 void search_draw(uint64_t seed, const struct search_options *options, struct search_draft *draft)
 {
     struct rng rng;
@@ -216,6 +234,9 @@ void search_draw(uint64_t seed, const struct search_options *options, struct sea
     }
     draw_deployment(&rng, draft);
     draw_fast_detection(seed, draft);
+    if (options->has_default_options) {
+        undo_tuning(draft);
+    }
     if (!options->has_operators) {
         draw_load(seed, options, draft);
         draw_long_partition(seed, draft);
