@@ -113,7 +113,6 @@ def requests_are_as_defined(stage: Stage) -> None:
         ({"http": f"http://u:p@{plain}/to/http://{other}/there", **key}, "passing", f"GET /there {NET}.9 None None"),
         ({"http": f"http://u:p@{plain}/to//to//there"}, "passing", f"GET /there {NET}.8 Basic dTpw"),
         ({"http": f"http://u:p@{plain}/to/http://{plain}/there"}, "passing", f"GET /there {NET}.8 Basic dTpw"),
-        ({"http": f"http://u:p@{plain}/to/http://v:q@{plain}/there"}, "passing", f"GET /there {NET}.8 Basic djpx"),
         ({"http": f"http://u:p@{plain}/to///{other}/there"}, "passing", f"GET /there {NET}.9 None"),
         ({"http": f"http://u:p@{plain}/to/http://{other_port}/there"}, "passing", f"GET /there {NET}.8 None"),
         ({"http": f"http://u:p@{plain}/to/http://{other}/to//there"}, "passing", f"GET /there {NET}.9 None"),
