@@ -293,7 +293,9 @@ def replicate() -> None:
     def write_steady_key() -> bool:
         return bool(agents[1].ask("PUT", f"/v1/kv/{keys[0]}", os.urandom(32).hex()))
 
-    pipe_to_agents(agents, [(k, None) for i, k in enumerate(keys) if i % 10 != 0], len(keys) // 10)
+    for first in range(0, len(keys), each):
+        writes = [(k, None) for i, k in enumerate(keys[first:first + each]) if i % 10 != 0]
+        pipe_to_agents(agents, writes, len(keys) - (first + each) * 9 // 10)
     wait_for(lambda: write_steady_key() and all(store_figure(agent, "tombstones") == 0 for agent in agents), 0.2)
     [fresh] = hearsay(1, f"{flags} --join {agents[0].address}", has_key=False)
     await_keys([fresh], len(keys) // 10)
