@@ -9,7 +9,8 @@ import socket
 from pathlib import Path
 
 from api import Stream, call, configure, encoded, meet, refused, scoped, send, start
-from clients import PEER, pack
+from clients import HANDSHAKE, PEER, RPC, pack, read_until, rpc
+from clients import send as send_bytes
 from pings import alive, peak_mib
 from stage import PATIENCE_S, play, within
 
@@ -212,6 +213,31 @@ def open_queries_are_limited_and_outlive_their_askers(stage):
     assert "n1" in a.run("query", "--timeout", "200ms", "load"), "RPC can still ask"
 
 
+def a_busy_asker_does_not_displace_the_query_of_another(stage):
+    a, b = start(stage), start(stage, 2)
+    meet(a, b)
+    over_http, flood = Stream(a, "/v1/queries/http"), Stream(a, "/v1/queries/flood")
+    over_rpc = send_bytes(stage, RPC, HANDSHAKE + rpc("stream", Type="query") + pack(Command="stats", Seq=2))
+    read_until(over_rpc, b"members")
+
+    rpc_asker = send(a, "POST", "/v1/queries/rpc?limit=1&timeout=10m")
+    read_until(over_rpc, b"rpc")
+    http_asker = send(a, "POST", "/v1/queries/http?limit=1&timeout=10m")
+    query = over_http.next_data()
+
+    busy = stage.enter_context(socket.create_connection((b.ip, RPC)))
+    busy.sendall(HANDSHAKE)
+    for _ in range(32):  # as many as one agent can ask
+        busy.sendall(rpc("query", Name="flood", Timeout=600 * 10**9) * 32)
+        for _ in range(32):
+            flood.next()
+
+    call(a, "POST", f"/v1/answers/http?id={query['id']}", "still open")
+    over_rpc.sendall(rpc("respond", ID=1, Payload="still open"))
+    for asker in http_asker, rpc_asker:
+        assert result_of(asker)["answers"] == [{"from": "n1", "payload": encoded(b"still open")}]
+
+
 def unsent_answers_are_limited(stage):
     def read_number(datagram, key):
         """A number of MessagePack behind this key."""
@@ -241,4 +267,4 @@ def unsent_answers_are_limited(stage):
 
 play([a_scoped_token_follows_one_name_and_resumes, a_follower_is_told_what_it_may_have_missed, stalled_clients_cost_little_and_delay_nobody,
       answers_come_together_or_one_by_one, the_first_answer_that_fits_counts, a_stream_of_queries_resumes_within_one_run,
-      open_queries_are_limited_and_outlive_their_askers, unsent_answers_are_limited])
+      open_queries_are_limited_and_outlive_their_askers, a_busy_asker_does_not_displace_the_query_of_another, unsent_answers_are_limited])

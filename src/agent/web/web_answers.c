@@ -6,12 +6,15 @@
  */
 #include "agent/web/web.h"
 
+#include "agent/ops/askers.h"
+
 #define OFFERS_MOST 1024 /* as many as the node keeps */
 
 /* A query that has reached this member, and whose time is not over. */
 struct web_offer {
     struct web_offer *previous, *next; /* the oldest is first */
     uint64_t query, until_us;          /* the node's number for it, and its end */
+    uint8_t asker;
     char id[WEB_ID_SIZE];
     char *name;
     struct text fields; /* an open JSON object */
@@ -42,6 +45,20 @@ static size_t drop_ended_offers(struct web *web, uint64_t now)
     return remaining;
 }
 
+static void drop_oldest_of_busiest_asker(struct web *web)
+{
+    struct askers askers = {0};
+    for (const struct web_offer *offer = web->offers; offer != NULL; offer = offer->next) {
+        askers_count(&askers, offer->asker);
+    }
+
+    struct web_offer *oldest = web->offers;
+    while (oldest->asker != askers.busiest) {
+        oldest = oldest->next;
+    }
+    drop_offer(web, oldest);
+}
+
 void web_forget_offers(struct web *web)
 {
     (void)drop_ended_offers(web, UINT64_MAX);
@@ -57,11 +74,12 @@ void web_keep_offer(void *part, const struct hearsay_event *event)
 
     size_t open = drop_ended_offers(web, hearsay_uv_now(web->agent->uv));
     if (open >= OFFERS_MOST) {
-        drop_offer(web, web->offers);
+        drop_oldest_of_busiest_asker(web);
     }
 
     struct web_offer *offer = must(malloc(sizeof *offer));
     *offer = (struct web_offer){.query = event->query, .until_us = event->until_us, .name = must(strdup(event->name))};
+    offer->asker = askers_hash(event->from);
     web_write_id(web, offer->query, offer->id);
     json_open(&offer->fields, FIELDS(field_str("id", offer->id), field_str("name", event->name), field_str("from", event->from),
                                      field_base64("payload", event->payload)));
