@@ -54,6 +54,7 @@ static bool write_batch(struct appender *a, const struct batch *batch)
             uv_sleep(RETRY_MS);
             put = 0;
         }
+
         uv_mutex_lock(&a->lock);
         done += (size_t)put;
         a->waiting -= (size_t)put;
@@ -61,6 +62,7 @@ static bool write_batch(struct appender *a, const struct batch *batch)
         a->is_hung = false;
         a->error = error;
         uv_cond_broadcast(&a->changed);
+
         if (error != 0 && a->is_closed) {
             return false;
         }
@@ -73,19 +75,23 @@ static void *run(void *argument)
     struct appender *a = argument;
     struct batch spare = {0};
     uv_mutex_lock(&a->lock);
+
     for (bool goes_on = true; goes_on;) {
         while (a->filling.size == 0 && !a->is_closed) {
             uv_cond_wait(&a->changed, &a->lock);
         }
+
         struct batch full = a->filling;
         a->filling = spare;
         goes_on = full.size > 0 && write_batch(a, &full);
+
         spare = (struct batch){.data = full.data, .capacity = full.capacity};
         if (spare.capacity > PIECE_BYTES) {
             free(spare.data);
             spare = (struct batch){0};
         }
     }
+
     uv_mutex_unlock(&a->lock);
     if (a->fd > STDERR_FILENO) {
         close(a->fd);

@@ -99,6 +99,7 @@ static void run_job(struct world *world, struct event *event)
     if (!host_is_up(seat->host) || seat->host->life != event->number) {
         return;
     }
+
     if (job.is_whole) {
         judge_copy(c, seat, job.item);
     } else if (!job.is_read) {
@@ -116,6 +117,7 @@ static void on_event(void *context, struct seat *seat, const struct hearsay_even
     if (event->type < HEARSAY_PIECE_WRITE || event->type > HEARSAY_PIECES_WHOLE) {
         return;
     }
+
     union item_job job = {.ticket = event->ticket & 0xfffffff,
                           .piece = (uint16_t)event->change,
                           .item = (uint16_t)strtoul(event->name, NULL, 16),
@@ -127,6 +129,7 @@ static void on_event(void *context, struct seat *seat, const struct hearsay_even
         job.is_wrong = event->payload.data[0] != 0;
         at = disk->busy_until = (disk->busy_until > at ? disk->busy_until : at) + event->payload.size * 1000000 / link->bytes_per_second;
     }
+
     struct event *done = world_schedule(world, at + DISK_US, run_job);
     done->object = seat;
     done->number = seat->host->life;

@@ -28,11 +28,13 @@ void trouble_report_look(struct trouble_report *r, const struct cluster *cluster
     memset(r->list + r->count, 0, (count - r->count) * sizeof *r->list);
     r->count = count;
     r->cluster = cluster;
+
     for (uint32_t i = 0; i < cluster->count; i++) {
         if (cluster->seats[i]->host->node != NULL) {
             hearsay_each_trouble(cluster->seats[i]->host->node, count_trouble, r);
         }
     }
+
     for (struct trouble_count *t = r->list; t < r->list + count; t++) {
         t->first_s = t->most == 0 ? at_s : t->first_s;
         t->half_s = t->half_s == 0 && 2 * t->now >= cluster->count ? at_s : t->half_s;
@@ -59,6 +61,7 @@ void trouble_report_text(const struct trouble_report *r, FILE *out)
             fputc('\n', out);
         }
     }
+
     if (seen > LINES_MAX) {
         fprintf(out, "%-16s and %zu more; --format json lists them\n", "", seen - LINES_MAX);
     }

@@ -173,6 +173,7 @@ void inventory_note_holder(struct inventory_item *item, struct inventory_holder 
             oldest = h;
         }
     }
+
     *oldest = holder;
 }
 

@@ -635,6 +635,7 @@ static void call_next_holder(struct row_set *set, struct turn *turn)
             set_wake(set, turn, CALL_AGAIN_US);
             return;
         }
+
         if (holder->is_wanted && can_sync(set, turn, holder)) {
             const struct identity *target = holders_reach(h, holder);
             uint32_t stream = target == NULL ? 0 : links_open(turn, MESSAGE_SET, target);

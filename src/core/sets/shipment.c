@@ -68,6 +68,7 @@ static hearsay_err check_read_rows(const uint64_t *positions, size_t wanted, con
         if (p == wanted) {
             return HEARSAY_ERR_ROWS;
         }
+
         if (rows[i].content.data == NULL && rows[i].content.size > 0) {
             return HEARSAY_ERR_NULL;
         }

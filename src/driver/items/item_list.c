@@ -50,6 +50,7 @@ struct item_record *item_list_enter(struct item_list *l, const struct manifest *
         r->manifest = *m; /* no hash covers a notice */
         return r;
     }
+
     for (size_t i = l->count; l->count == ITEM_LIST_MAX && i-- > 0;) {
         if (!item_record_has_files(l->records[i]) && l->records[i]->memory == MEMORY_NONE) {
             free_item_record(l->records[i]);
@@ -59,9 +60,11 @@ struct item_record *item_list_enter(struct item_list *l, const struct manifest *
     if (l->count == ITEM_LIST_MAX || (r = malloc(sizeof *r)) == NULL) {
         return NULL;
     }
+
     *r = (struct item_record){.manifest = *m, .stage = STAGE_DROPPED, .memory = MEMORY_NONE, .install = INSTALL_IDLE};
     item_record_set_text(&r->problem, "");
     item_record_set_text(&r->failure, "");
+
     size_t at = l->count++;
     for (; at > 0 && manifest_is_newer(m, &l->records[at - 1]->manifest); at--) {
         l->records[at] = l->records[at - 1];
@@ -271,6 +274,7 @@ const char *item_list_refusal(const struct item_list *l, const struct item_recor
     if (r->manifest.size > l->bytes_max) {
         return "it is larger than items_max_mib: raise that limit";
     }
+
     for (size_t i = 0; i < l->count; i++) {
         const struct item_record *other = l->records[i];
         if (other != r && item_record_has_files(other) && !is_stalled_item(other, now_ms)) {
@@ -281,6 +285,7 @@ const char *item_list_refusal(const struct item_list *l, const struct item_recor
             add_to_sum(&unfinished, other, other->stage < STAGE_ACCEPTED);
         }
     }
+
     if (!sum_fits(l, lasting, 1)) {
         return "items that are newer, kept or in use fill the folder (items_max_mib, or 1024 items): raise the limit or withdraw some";
     }
@@ -296,6 +301,7 @@ struct item_record *item_list_victim(const struct item_list *l, const struct ite
     for (size_t i = 0; i < l->count; i++) {
         add_to_sum(&rest, l->records[i], l->records[i] != r && item_record_has_files(l->records[i]));
     }
+
     for (enum victim_class kind = VICTIM_STALLED; kind < VICTIM_INSTALLING && !sum_fits(l, rest, 1); kind++) {
         for (size_t i = l->count; i-- > 0;) {
             struct item_record *other = l->records[i];

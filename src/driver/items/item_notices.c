@@ -65,6 +65,7 @@ bool item_notice_on_job(struct item_host *h, const struct hearsay_event *job)
     if (strncmp(job->name, HEARSAY_ITEM_NOTICES, MARK_DIGITS) != 0) {
         return false;
     }
+
     const struct item_record *r = job->type == HEARSAY_PIECE_READ ? item_list_find_start(&h->list, job->name + MARK_DIGITS) : NULL;
     uint8_t bytes[sizeof(struct manifest)];
     struct writer w = writer_of(bytes, sizeof bytes);

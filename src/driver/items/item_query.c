@@ -44,6 +44,7 @@ static hearsay_err send_answer(struct hearsay_uv *uv, uint64_t query, const char
     struct hearsay_item_details details;
     bool is_kept = item.state == HEARSAY_ITEM_IS_KEPT;
     bool has_install = is_kept || (r != NULL && r->install == INSTALL_MISSED && r->memory == MEMORY_PUBLISHED);
+
     uint8_t bytes[512];
     struct writer w = writer_of(bytes, sizeof bytes);
     writer_u8(&w, MSGPACK_MAP | 4);
@@ -63,12 +64,14 @@ bool item_query_answer(struct hearsay_uv *uv, const struct hearsay_event *event)
     if (event->type != HEARSAY_QUERY || strcmp(event->name, HEARSAY_ITEM_QUERY) != 0) {
         return false;
     }
+
     bytes_copy(question, event->payload.data, event->payload.size < sizeof question ? event->payload.size : 0);
     bool retries = strcmp(question + HEARSAY_ITEM_ID_DIGITS, RETRY) == 0;
     question[HEARSAY_ITEM_ID_DIGITS] = '\0';
     if (retries) {
         item_host_retry(uv, question);
     }
+
     if (send_answer(uv, query, question, PROBLEM_BYTES) == HEARSAY_ERR_TOO_LARGE) {
         (void)send_answer(uv, query, question, PROBLEM_SHORT_BYTES);
     }

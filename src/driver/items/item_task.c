@@ -83,10 +83,12 @@ struct hearsay_item item_describe(const struct item_host *h, const struct item_r
         [STAGE_OBSOLETE] = HEARSAY_ITEM_IS_DROPPED,  [STAGE_DROPPED] = HEARSAY_ITEM_IS_DROPPED, [STAGE_REJECTED] = HEARSAY_ITEM_IS_REJECTED,
         [STAGE_WAITING] = HEARSAY_ITEM_IS_WAITING,   [STAGE_QUEUED] = HEARSAY_ITEM_IS_WAITING,  [STAGE_PAUSED] = HEARSAY_ITEM_IS_WAITING,
         [STAGE_CHECKING] = HEARSAY_ITEM_IS_CHECKING, [STAGE_KEPT] = HEARSAY_ITEM_IS_KEPT};
+
     const struct manifest *m = &r->manifest;
     uint64_t stored = (uint64_t)hearsay_item_pieces(h->uv->door.node, m->id) * HEARSAY_PIECE_BYTES;
     struct hearsay_item item = {m->id,      m->name,         m->from, r->problem, m->size, stored < m->size ? stored : m->size,
                                 m->sent_ms, states[r->stage]};
+
     if (r->stage == STAGE_KEPT && r->lone.is_wrong) {
         item.state = HEARSAY_ITEM_IS_WAITING;
         item.problem = ITEM_MISDATED;

@@ -54,10 +54,12 @@ static void join(void *context, struct seat *seat)
         hearsay_set_cluster(host->node, claim.id, claim.belonging, folder_is_on_trial(&facts) ? "its folder" : NULL);
         hearsay_describe_data(host->node, claim.data, m->folder.label);
     }
+
     for (uint32_t i = 0; i < seat->remembered_count; i++) {
         struct hearsay_address address = world_address(m->snapshot[i]);
         CHECK(hearsay_remember(host->node, host_now(host), f->machines[seat->remembered[i]].seat->host->name, &address) == HEARSAY_OK);
     }
+
     hearsay_set_join_interval(host->node, FLEET_ROUND_MS);
     CHECK(hearsay_add_seeds(host->node, host_now(host), HEARSAY_SEEDS_REPEATED, m->settings.seed_count, true, false,
                             &m->process.seed_ticket) == HEARSAY_OK);
@@ -81,6 +83,7 @@ static void resolve(struct fleet *f, struct machine *m, const struct hearsay_eve
     struct process *p = &m->process;
     struct hearsay_target target = {0};
     struct hearsay_resolved_seed seed = {.ticket = event->ticket, .number = (uint32_t)event->number, .targets = &target, .target_count = 1};
+
     if (event->ticket == p->seed_ticket) {
         const struct machine *named = &f->machines[p->settings.seeds[seed.number]];
         struct seed_line line = {named->seat->number,
@@ -97,6 +100,7 @@ static void resolve(struct fleet *f, struct machine *m, const struct hearsay_eve
         target.address = world_address(m->snapshot[seed.number]);
         target.name = f->machines[m->seat->remembered[seed.number]].seat->host->name;
     }
+
     hearsay_seed_resolved(host->node, host_now(host), &seed);
 }
 
@@ -130,6 +134,7 @@ static void save_folder(void *context, struct seat *seat)
     for (uint32_t i = 0; i < seat->remembered_count; i++) {
         m->snapshot[i] = f->machines[seat->remembered[i]].seat->host->place;
     }
+
     if (m->is_diskless) {
         empty_folder(m);
     } else if (!m->is_legacy && cluster.belonging < HEARSAY_TRIAL_LOOKING) {

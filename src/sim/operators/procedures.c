@@ -320,6 +320,7 @@ static void move_hosts(struct operation *op)
             cluster_crash(op->machines[i]->seat, false);
         }
     }
+
     for (uint32_t i = 0, most = one_in(op, 3) ? 1 : 2; i < most; i++) {
         struct machine *m = from.machines[from.count - 1 - i];
         if (keeps_data(m)) {
@@ -330,17 +331,20 @@ static void move_hosts(struct operation *op)
             make_lookalike(op, m);
         }
     }
+
     for (uint32_t i = 0; i + 1 < op->count; i++) {
         if (machine_node(op->machines[i]) == NULL && one_in(op, 2)) {
             machine_wipe(op->machines[i]);
             machine_start(op->machines[i]);
         }
     }
+
     from.settings = op->settings;
     operation_start_all(&from);
     wait_up_to(op, 15);
     operation_start_all(op);
     audit_run(op->audit, UINT64_C(4000) * FLEET_ROUND_MS);
+
     for (uint32_t i = 0; i < from.count; i++) { /* the operator notices the mistake */
         struct machine *m = from.machines[i];
         if (m->team != m->origin) {
@@ -362,6 +366,7 @@ static void merge_deployments(struct operation *op)
     if (checkers_exempt(a->checkers, EXEMPT_SAME_KEY_AND_LABEL, is_alike)) {
         rotate_to(&from, op->settings->key);
     }
+
     stop_all(&from);
     for (uint32_t i = 0; i < from.count; i++) {
         struct machine *m = from.machines[i];
@@ -375,6 +380,7 @@ static void merge_deployments(struct operation *op)
         }
     }
     audit_run(a, 10 * SECOND_US);
+
     if (is_alike) {
         from.machines[0]->has_missed_merge = true;
         operation_prepare(op, op->machines[0]->team);

@@ -58,6 +58,7 @@ void reach_update_hosts(struct reach *r)
         r->hosts = world_resize(r->hosts, (r->count + 1) * sizeof *r->hosts);
         r->hosts[r->count] = (struct reach_host){.well_since = NEVER, .linked_since = linked_since};
     }
+
     for (uint32_t i = 0; i < r->count; i++) {
         const struct seat *seat = r->cluster->seats[i];
         struct reach_host *h = &r->hosts[i];

@@ -12,11 +12,13 @@ void search_result_take(struct search_result *result, const struct cluster *clus
         (void)snprintf(result->claim, sizeof result->claim, "%s", claim);
         result->failed_at_s = (double)at / 1e6;
     }
+
     for (uint32_t i = 0; i < cluster->count; i++) {
         if (cluster->seats[i]->bytes_peak > result->bytes_peak) {
             result->bytes_peak = cluster->seats[i]->bytes_peak;
         }
     }
+
     tally_add(&result->tally, checkers_tally(checkers));
     result->digest ^= world_digest(cluster->world);
     result->inputs += cluster->world->inputs;

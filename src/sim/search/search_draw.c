@@ -20,6 +20,7 @@ static void draw_options(struct rng *rng, struct hearsay_options *options)
     } else {
         hearsay_options_lan(options);
     }
+
     options->compression = rng_below(rng, 4) == 0;
     options->eager = rng_below(rng, 4) != 0;
     options->nacks = rng_below(rng, 8) != 0;
@@ -29,6 +30,7 @@ static void draw_options(struct rng *rng, struct hearsay_options *options)
     options->gossip_nodes = 2 + (uint32_t)rng_below(rng, 3);
     options->indirect_checks = 1 + (uint32_t)rng_below(rng, 4);
     options->suspicion_mult = 3 + (uint32_t)rng_below(rng, 4);
+
     if (rng_below(rng, 4) == 0) {
         options->keys[0] = (struct hearsay_key){.size = 16, .bytes = {(uint8_t)rng_next(rng)}};
         options->key_count = 1;
@@ -204,6 +206,7 @@ void search_draw(uint64_t seed, const struct search_options *options, struct sea
     struct rng rng;
     rng_init(&rng, seed);
     *draft = (struct search_draft){.cluster = {.world = world_options_quiet(seed)}};
+
     draft->nodes = options->least_nodes + (uint32_t)rng_below(&rng, options->most_nodes - options->least_nodes + 1);
     draw_options(&rng, &draft->cluster.node);
     draw_link(&rng, &draft->cluster.world.link);
@@ -211,8 +214,10 @@ void search_draw(uint64_t seed, const struct search_options *options, struct sea
     if (options->store) {
         store_watch_draw(seed, &draft->cluster.node);
     }
+
     draft->fault_span_us = options->duration_us * 2 / 3;
     draft->fault_count = faults_draw(&rng, draft->faults, SEARCH_FAULTS_MAX, draft->fault_span_us, &draft->cluster.world.link);
+
     struct fault more;
     if (options->store && store_watch_draw_fault(seed, draft->fault_span_us, &draft->cluster.world.link, &draft->cluster.node, &more)) {
         draft->fault_count -= draft->fault_count == SEARCH_FAULTS_MAX; /* the last one makes room */
@@ -232,6 +237,7 @@ void search_draw(uint64_t seed, const struct search_options *options, struct sea
     if (draft->fault_count < SEARCH_FAULTS_MAX && faults_draw_path(seed, draft->fault_span_us, &draft->cluster.world.link, &more)) {
         draft->faults[draft->fault_count++] = more;
     }
+
     draw_deployment(&rng, draft);
     draw_fast_detection(seed, draft);
     if (options->has_default_options) {
