@@ -50,9 +50,14 @@ void trouble_report_text(const struct trouble_report *r, FILE *out)
     for (int is_common = 1; is_common >= 0; is_common--) {
         for (size_t i = 0; i < r->count; i++) {
             const struct trouble_count *t = &r->list[i];
-            if (t->most == 0 || (t->half_s > 0) != is_common || seen++ >= LINES_MAX) {
+            if (t->most == 0 || (t->half_s > 0) != is_common) {
                 continue;
             }
+            seen++;
+            if (seen > LINES_MAX) {
+                continue;
+            }
+
             fprintf(out, "%-16s n%zu: named by up to %u of the nodes, first at %.0f s", words[i % KINDS], i / KINDS + 1, t->most,
                     t->first_s);
             if (is_common) {

@@ -167,8 +167,12 @@ static void note_difference(struct hearsay_comparison *c, uint64_t position, uns
 static void on_children(struct hearsay_comparison *c, struct walk_node node, const struct compare_item *item)
 {
     uint16_t differing;
-    if (walk_compare_children(&c->walk, node, item->bitmap, item->digests, &differing) &&
-        require(c, ++c->children_heard <= 2 * c->width_max, HEARSAY_ERR_MALFORMED)) {
+    if (!walk_compare_children(&c->walk, node, item->bitmap, item->digests, &differing)) {
+        return;
+    }
+
+    c->children_heard++;
+    if (require(c, c->children_heard <= 2 * c->width_max, HEARSAY_ERR_MALFORMED)) {
         for (unsigned i = 16; i-- > 0;) { /* the backlog is a stack, and programs list faster in rising order */
             if ((differing >> i & 1) != 0) {
                 add_to_backlog(c, walk_child(node, i));
@@ -186,7 +190,12 @@ static void on_prints(struct hearsay_comparison *c, struct walk_node node, const
 
     struct walk_view own;
     enum walk_form form = walk_list(&c->walk, node, &own);
-    if (form == WALK_WAITS || !require(c, ++c->prints_heard <= c->width_max, HEARSAY_ERR_MALFORMED)) {
+    if (form == WALK_WAITS) {
+        return;
+    }
+
+    c->prints_heard++;
+    if (!require(c, c->prints_heard <= c->width_max, HEARSAY_ERR_MALFORMED)) {
         return;
     }
 

@@ -25,7 +25,9 @@ void aliases_on_claim(struct detector *d, struct turn *turn, uint32_t slot)
         return;
     }
 
-    if (d->alias_pings++ < ALIAS_PINGS_PER_ROUND) {
+    bool may_ping = d->alias_pings < ALIAS_PINGS_PER_ROUND;
+    d->alias_pings++;
+    if (may_ping) {
         (void)ping_table_send(d, turn, PING_ABILITIES, slot, 0);
     }
 }

@@ -462,7 +462,12 @@ void connection_check_on_connected(struct connection_checks *s, struct turn *tur
 void connection_check_on_closed(struct connection_checks *s, struct turn *turn, uint32_t stream)
 {
     struct connection_check *c = find_by_stream(s, stream);
-    if (c != NULL && c->stage == FINE && c->is_ours && ++c->tries < TRIES_MAX) {
+    if (c == NULL || c->stage != FINE || !c->is_ours) {
+        return;
+    }
+
+    c->tries++;
+    if (c->tries < TRIES_MAX) {
         start_attempt(s, turn, c);
     }
 }
@@ -494,9 +499,10 @@ bool connection_check_on_ack(struct connection_checks *s, struct turn *turn, con
 
     /* Only a witness that was refused sets one of these bits. Any other ack shows that the member lives. */
     bool is_statement = (ack->abilities & (WATCH_SAYS_REFUSED | WATCH_CANNOT_SAY)) != 0;
+    bool answers_question = c->question == ack->sequence && (c->stage == ASKING || c->stage == CERTAIN);
     if (!is_statement && c->stage != FINE) {
         on_fine(turn, c);
-    } else if (is_statement && c->question == ack->sequence && (c->stage == ASKING || c->stage == CERTAIN)) {
+    } else if (is_statement && answers_question) {
         on_witness(s, turn, c, (ack->abilities & WATCH_SAYS_REFUSED) != 0, from);
     }
     return true;

@@ -90,7 +90,12 @@ void paths_on_relayed(struct path *path, struct turn *turn, const char *name)
 {
     static const struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_RELAYED,
                                                .probe = {.direct = HEARSAY_PATH_SILENT, .indirect = HEARSAY_PATH_ANSWERED}};
-    if (path != NULL && ++path->relayed % RELAYED_AGAIN == RELAYED_FROM) {
+    if (path == NULL) {
+        return;
+    }
+
+    path->relayed++;
+    if (path->relayed % RELAYED_AGAIN == RELAYED_FROM) {
         recorder_note(turn->recorder, turn->host_now, HEARSAY_RECORDER_NOTE, name, &cause);
     }
 }

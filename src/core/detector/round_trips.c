@@ -161,7 +161,8 @@ void round_trips_on_round(struct detector *d, struct turn *turn)
     }
     turn->far_us = measured_far_us(d, turn, MEMBERS_NONE);
 
-    if (++r->rounds % REMEASURE_ROUNDS != 0) {
+    r->rounds++;
+    if (r->rounds % REMEASURE_ROUNDS != 0) {
         return;
     }
 

@@ -69,7 +69,8 @@ static void finish_oldest(struct direct *d, struct turn *turn, struct channel *c
         memmove(c->queue.data, c->queue.data + c->head, c->queue.size);
         c->head = 0;
     }
-    if (--c->messages == 0) {
+    c->messages--;
+    if (c->messages == 0) {
         buffer_deinit(&c->queue);
     }
 }
@@ -385,9 +386,10 @@ hearsay_err channels_send(struct direct *d, struct turn *turn, uint32_t slot, st
     bytes_copy(record + DIRECT_RECORD_HEAD, message.data, message.size);
     d->queued += DIRECT_RECORD_HEAD + message.size;
 
-    if (c->messages++ == 0) {
+    if (c->messages == 0) {
         c->used_at = turn->now;
     }
+    c->messages++;
     send_queue(d, turn, c);
     return HEARSAY_OK;
 }

@@ -78,8 +78,11 @@ static const char *scan_v4(const char *text, uint8_t *bytes)
 {
     for (size_t i = 0; i < 4; i++) {
         uint32_t value;
-        if (i > 0 && *text++ != '.') {
-            return NULL;
+        if (i > 0) {
+            if (*text != '.') {
+                return NULL;
+            }
+            text++;
         }
 
         text = scan_number(text, 10, *text == '0' ? 1 : 3, &value); /* other programs read 053 as octal */
@@ -149,9 +152,10 @@ bool hearsay_address_parse(const char *text, uint16_t default_port, struct hears
 
     bool has_brackets = *text == '[';
     text = scan_host(text + has_brackets, &parsed);
-    if (text == NULL || (has_brackets && *text++ != ']')) {
+    if (text == NULL || (has_brackets && *text != ']')) {
         return false;
     }
+    text += has_brackets;
 
     if (*text == ':' && (has_brackets || parsed.size == 4)) {
         text = scan_number(text + 1, 10, 5, &port);

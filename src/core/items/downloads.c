@@ -100,8 +100,12 @@ static void request_pieces(struct downloads *s, struct turn *turn, struct downlo
 {
     uint8_t numbers[2 * TRANSFER_REQUESTS_MAX];
     struct writer w = writer_of(numbers, sizeof numbers);
-    uint32_t piece;
-    while (may_request(s, d) && (piece = choose_piece(s, turn, d)) != PIECE_NONE) {
+    while (may_request(s, d)) {
+        uint32_t piece = choose_piece(s, turn, d);
+        if (piece == PIECE_NONE) {
+            break;
+        }
+
         if (d->asked_count == 0) {
             d->since = turn->now;
         }
@@ -211,7 +215,11 @@ static bool may_ask_holder(const struct downloads *s, const struct turn *turn, c
     uint64_t member = reputation_key(s->members, h->slot);
     uint32_t links = 0;
     for (const struct download *d = s->list; d < s->list + DOWNLOADS_MAX; d++) {
-        if (d->item != NULL && d->member == member && (d->item == item || ++links == OF_ONE_MEMBER)) {
+        if (d->item == NULL || d->member != member) {
+            continue;
+        }
+        links++;
+        if (d->item == item || links == OF_ONE_MEMBER) {
             return false;
         }
     }

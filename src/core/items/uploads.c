@@ -70,7 +70,8 @@ bool uploads_open(struct uploads *s, struct turn *turn, uint32_t stream, const s
     struct upload *unused = NULL;
     uint32_t of_item = 0, of_member = 0;
     for (struct upload *u = s->list; u < s->list + UPLOADS_MAX; u++) {
-        if (u->item != NULL && (is_stale_upload(s, u, turn) || (u->item == item && u->member == member))) {
+        bool is_replaced = u->item == item && u->member == member;
+        if (u->item != NULL && (is_stale_upload(s, u, turn) || is_replaced)) {
             uploads_close(s, turn, u);
         }
 

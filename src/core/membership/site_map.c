@@ -46,7 +46,8 @@ void site_map_init(struct site_map *map, const char *tag)
 
 static void release_far_set(struct far_set *set)
 {
-    if (--set->references == 0) {
+    set->references--;
+    if (set->references == 0) {
         LIST_UNLINK(far_set, set->pool->far_sets, set, next);
         memory_free(&set->pool->memory, set);
     }

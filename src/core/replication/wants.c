@@ -173,8 +173,13 @@ struct want_source *wants_find_source(const struct wants *wants, uint32_t slot)
 static struct want_source *enter_source(struct wants *wants, const struct hearsay_allocator *memory, uint32_t slot)
 {
     struct want_source *source = wants_find_source(wants, slot);
-    if (source != NULL || (source = memory_zeros(memory, sizeof *source)) == NULL) {
+    if (source != NULL) {
         return source;
+    }
+
+    source = memory_zeros(memory, sizeof *source);
+    if (source == NULL) {
+        return NULL;
     }
 
     source->slot = slot;
@@ -253,11 +258,12 @@ bool wants_add(struct wants *wants, const struct hearsay_allocator *memory, uint
     unsigned kept = what->hlc > before.hlc ? before.how & ~(unsigned)INTAKE_FROM_REPAIR : before.how;
     want->what.how = kept | what->how;
 
-    if (offer == NULL && (offer = offer_of_source(want, NULL)) != NULL) {
-        *offer = (struct want_offer){.source = source, .want = want, .hlc = what->hlc};
+    struct want_offer *added = offer == NULL ? offer_of_source(want, NULL) : NULL;
+    if (added != NULL) {
+        *added = (struct want_offer){.source = source, .want = want, .hlc = what->hlc};
         source->offers++;
         if (want->asked == NULL) {
-            queue_offer(offer, queue_of_want(&want->what));
+            queue_offer(added, queue_of_want(&want->what));
         }
     }
     if (want->asked == NULL && want->what.how != before.how) {

@@ -196,12 +196,13 @@ static hearsay_err on_set_rows(struct set_sync *s, struct hearsay_bytes body)
     struct reader r = reader_of(buffer_bytes(&s->received));
     do {
         struct hearsay_row *row = &s->merging[count];
-        if (count++ == SHIPMENT_ROWS || !set_message_get_row(&r, &row->position, &row->content)) {
+        if (count == SHIPMENT_ROWS || !set_message_get_row(&r, &row->position, &row->content)) {
             return HEARSAY_ERR_MALFORMED;
         }
         if (!range_has(s->range, row->position) || row->content.size > HEARSAY_ROW_MAX) {
             return HEARSAY_ERR_MALFORMED;
         }
+        count++;
     } while (reader_left(&r) > 0);
 
     s->set->stats.rows_in += count;
@@ -420,7 +421,13 @@ static void on_flaw(struct set_sync *s, struct turn *turn, struct reader body)
 {
     uint8_t type = reader_u8(&body);
     uint64_t position = reader_u64(&body);
-    if (!body.is_bad && type <= HEARSAY_SET_MERGE && s->flaws_heard++ < FAULTS_MAX) {
+    if (body.is_bad || type > HEARSAY_SET_MERGE) {
+        return;
+    }
+
+    bool may_report = s->flaws_heard < FAULTS_MAX;
+    s->flaws_heard++;
+    if (may_report) {
         faults_report(&s->set->faults, turn, (enum hearsay_set_request_type)type, position, s->who->name, s->who->name);
     }
 }

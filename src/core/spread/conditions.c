@@ -164,7 +164,8 @@ void conditions_on_join(struct turn *turn)
         c->joins = 0;
     }
 
-    if (++c->joins < CONDITIONS_CROWD_JOINS && !is_crowd_coming(turn)) {
+    c->joins++;
+    if (c->joins < CONDITIONS_CROWD_JOINS && !is_crowd_coming(turn)) {
         return;
     }
 

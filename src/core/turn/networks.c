@@ -41,9 +41,10 @@ bool networks_read(const char *text, struct buffer *list)
         if (text == NULL || (list != NULL && !buffer_append(list, &network, sizeof network))) {
             return false;
         }
-        if (*text++ == '\0') {
+        if (*text == '\0') {
             return true;
         }
+        text++;
     }
 }
 

@@ -152,9 +152,10 @@ static void sight_pause(struct dossier *dossier, uint64_t now, uint32_t pause_ms
     }
 
     struct sighting *stalls = continue_series(dossier, now, SIGHTING_STALLED);
-    if (stalls->count++ == 0) {
+    if (stalls->count == 0) {
         stalls->first_us -= pause_ms * UINT64_C(1000);
     }
+    stalls->count++;
     if (pause_ms < UINT32_MAX - stalls->total) {
         stalls->total += pause_ms;
     } else {

@@ -57,7 +57,8 @@ struct item_record *item_list_enter(struct item_list *l, const struct manifest *
             memmove(l->records + i, l->records + i + 1, (--l->count - i) * sizeof(struct item_record *));
         }
     }
-    if (l->count == ITEM_LIST_MAX || (r = malloc(sizeof *r)) == NULL) {
+    r = l->count == ITEM_LIST_MAX ? NULL : malloc(sizeof *r);
+    if (r == NULL) {
         return NULL;
     }
 
@@ -203,8 +204,11 @@ void item_list_trim(const struct item_list *l, void (*forget)(void *context, str
         struct item_record *r = l->records[i];
         if (reserved > 0 && holds_kept_version_off(r)) {
             reserved--;
-        } else if (is_only_remembered(r) && ++taken > ITEM_LIST_REMEMBERED_MAX) {
-            forget(context, r);
+        } else if (is_only_remembered(r)) {
+            taken++;
+            if (taken > ITEM_LIST_REMEMBERED_MAX) {
+                forget(context, r);
+            }
         }
     }
 }

@@ -30,9 +30,12 @@ static void put_notice_of(struct writer *w, const struct item_record *r)
 static void on_notice(struct item_host *h, const struct manifest *m)
 {
     struct item_record *r = item_list_find(&h->list, m->id);
-    if (r == NULL && m->sent_ms <= item_cluster_ms(h, NULL) + ITEM_AHEAD_MAX_MS && (r = item_enter(h, m)) != NULL) {
-        item_record_set_text(&r->problem, "other nodes had it, and have removed it because of their limits");
-        r->active_ms = item_steady_ms(h);
+    if (r == NULL && m->sent_ms <= item_cluster_ms(h, NULL) + ITEM_AHEAD_MAX_MS) {
+        r = item_enter(h, m);
+        if (r != NULL) {
+            item_record_set_text(&r->problem, "other nodes had it, and have removed it because of their limits");
+            r->active_ms = item_steady_ms(h);
+        }
     }
     if (r == NULL) {
         return; /* the node fetches the notice again later */

@@ -136,10 +136,14 @@ void congestion_expect_idle(struct cluster *cluster, struct checkers *checkers)
     uint64_t rate = UINT64_MAX;
     bool may_be_sync = false, has_lost_probe = false, has_hub_sync = false;
     for (uint32_t waited_s = 0; rate >= 2 * twin.idle_rate; waited_s += WINDOW_S) {
-        if (waited_s > RECOVERY_S && !checkers_exempt(checkers, EXEMPT_STATE_SYNC, may_be_sync && waited_s <= SYNCS_S) &&
-            !checkers_exempt(checkers, EXEMPT_SYNC_THROUGH_HUBS, has_hub_sync && waited_s <= RECOVERY_S + 2 * WINDOW_S) &&
-            !checkers_exempt(checkers, EXEMPT_LOST_PROBE, has_lost_probe && waited_s <= RECOVERY_S + 2 * WINDOW_S)) {
-            break;
+        if (waited_s > RECOVERY_S) {
+            bool is_barely_late = waited_s <= RECOVERY_S + 2 * WINDOW_S;
+            bool is_exempt = checkers_exempt(checkers, EXEMPT_STATE_SYNC, may_be_sync && waited_s <= SYNCS_S) ||
+                             checkers_exempt(checkers, EXEMPT_SYNC_THROUGH_HUBS, has_hub_sync && is_barely_late) ||
+                             checkers_exempt(checkers, EXEMPT_LOST_PROBE, has_lost_probe && is_barely_late);
+            if (!is_exempt) {
+                break;
+            }
         }
 
         uint64_t before = stream_bytes_sent(cluster), failed_before = failed_probes(cluster), syncs_before = opened_streams(cluster);

@@ -95,7 +95,8 @@ static bool has_sound_hubs(const struct cluster *cluster, const struct host *hos
         const struct seat *hub = cluster->seats[i];
         if (is_running_hub(hub) && topology_passes_connection(host, hub->host)) {
             bool is_known = knows_address(host, hub->host);
-            if ((!is_known && topology_is_hub(host)) || !is_well(hub) || !is_open(host, hub->host) || !is_open(hub->host, host)) {
+            bool is_unknown_to_hub = !is_known && topology_is_hub(host);
+            if (is_unknown_to_hub || !is_well(hub) || !is_open(host, hub->host) || !is_open(hub->host, host)) {
                 return false;
             }
             has_hub |= is_known;
@@ -113,7 +114,8 @@ bool reach_has_hubs(const struct cluster *cluster, const struct seat *a, const s
 
     for (uint32_t i = 0; i < cluster->count; i++) {
         const struct seat *seat = cluster->seats[i];
-        if ((seat == a || seat == b || is_running_hub(seat)) && !has_sound_hubs(cluster, seat->host)) {
+        bool is_on_route = seat == a || seat == b || is_running_hub(seat);
+        if (is_on_route && !has_sound_hubs(cluster, seat->host)) {
             return false;
         }
     }
