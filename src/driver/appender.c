@@ -109,6 +109,7 @@ struct appender *appender_open(int fd)
         errno = ENOMEM;
         return NULL;
     }
+
     a->fd = fd;
     int err = thread_start(run, a);
     if (err != 0) {

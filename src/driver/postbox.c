@@ -50,6 +50,7 @@ bool postbox_open(struct postbox *box, struct door *door)
         uv_mutex_destroy(&box->mutex);
         return false;
     }
+
     box->wake.data = box;
     box->first = box->last = NULL;
     box->door = door;

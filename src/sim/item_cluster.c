@@ -54,6 +54,7 @@ static void judge_copy(struct item_cluster *c, const struct seat *seat, uint32_t
     if (copy->kept_at != 0) {
         return;
     }
+
     if (c->disks[seat->number].judges && c->items[item].is_invalid) {
         *copy = (struct item_copy){.is_rejected = true};
         CHECK(hearsay_item_drop(host->node, host_now(host), id_of(item).text, HEARSAY_DROP_INVALID) == HEARSAY_OK);

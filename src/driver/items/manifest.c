@@ -137,6 +137,7 @@ static bool manifest_take_head(struct reader *r, struct manifest *m)
     if (version == 2) {
         take_short_text(r, m->tags);
     }
+
     uint64_t most = manifest_has(m, MANIFEST_WITHDRAWS) ? 0 : HEARSAY_ITEM_MAX;
     return !r->is_bad && version == (manifest_is_extended(m) ? 2 : 1) && m->size <= most && m->sent_ms <= INT64_MAX &&
            hearsay_item_name_is_valid(m->name);

@@ -34,6 +34,7 @@ static struct folder_facts facts_of(const struct machine *m)
     } else if (folder->key != m->settings.key) {
         facts.change = FOLDER_NEW_KEY;
     }
+
     if (m->seat->host->disk.count > 0) {
         facts.content = FOLDER_DATA;
     } else if (folder->has_journal) {

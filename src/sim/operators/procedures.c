@@ -196,6 +196,7 @@ static void switch_version(struct operation *op)
             is_upgrade = true;
         }
     }
+
     if (!is_upgrade && op->fleet->cluster->options.node.min_members == 0) {
         cluster_crash(op->machines[0]->seat, false);
         op->machines[0]->is_legacy = true;
@@ -259,10 +260,12 @@ static void shut_out_seeds(struct operation *op)
         }
         staying += !is_seed(op, op->machines[i]);
     }
+
     stop_all(op);
     for (uint32_t i = 0; i < op->count && staying >= 2; i++) {
         op->machines[i]->seat->is_retired = is_seed(op, op->machines[i]);
     }
+
     op->audit->episode.has_new_settings = true;
     op->settings->key = op->new_key;
     operation_start_all(op);

@@ -69,6 +69,7 @@ static void draw_sites(struct rng *rng, struct search_draft *draft)
     static const enum fault_kind kinds[] = {FAULT_PARTITION, FAULT_CUT, FAULT_DROP_UDP};
     draft->site_count = draft->nodes < 3 ? 2 : 2 + (uint32_t)rng_below(rng, 2);
     draft->site_latency_us = (uint32_t)rng_below(rng, 40000);
+
     uint32_t site = (uint32_t)rng_below(rng, draft->site_count);
     struct fault cut = {.kind = kinds[rng_below(rng, 3)], .link = draft->cluster.world.link, .until_us = draft->fault_span_us};
     cut.who = crowd_of_site(draft, site);
@@ -76,6 +77,7 @@ static void draw_sites(struct rng *rng, struct search_draft *draft)
     cut.at_us = rng_below(rng, draft->fault_span_us / 2);
     cut.for_us = 200000 + rng_below(rng, 8000000);
     cut.every_us = cut.for_us + 10000000 + rng_below(rng, 60000000);
+
     draft->fault_count -= draft->fault_count == SEARCH_FAULTS_MAX;
     draft->faults[draft->fault_count++] = cut;
 }
