@@ -25,7 +25,12 @@ static uint32_t nearest(const struct members *m, uint32_t from, bool is_behind, 
         most = RING_MOST;
     }
 
-    for (uint32_t slot = 0; most > 0 && (slot = members_next_on_arc(m, slot, is_behind ? place : place - span, span)) < m->used; slot++) {
+    for (uint32_t slot = 0; most > 0; slot++) {
+        slot = members_next_on_arc(m, slot, is_behind ? place : place - span, span);
+        if (slot >= m->used) {
+            break;
+        }
+
         const struct member *member = members_at(m, slot);
         if (slot == from || member->place == MEMBERS_NONE || !passes(member)) {
             continue;

@@ -175,7 +175,11 @@ void uploads_serve(struct uploads *s, struct turn *turn)
         }
     }
 
-    for (struct upload *u; in_flight < WINDOW_LEAST + s->extra_window && (u = choose_upload(s, turn)) != NULL; in_flight++) {
+    for (; in_flight < WINDOW_LEAST + s->extra_window; in_flight++) {
+        struct upload *u = choose_upload(s, turn);
+        if (u == NULL) {
+            break;
+        }
         s->next = (uint32_t)(u - s->list) + 1;
         read_next_piece(s, turn, u);
     }
