@@ -11,8 +11,6 @@
 #include "core/replication/intake.h"
 #include "core/replication/pace.h"
 
-#define RECONCILE_LED_US 250000u /* less than the pause between two sessions: a question after that is of another repair */
-
 struct session;
 
 /* What a finished comparison has shown. Constant overwrites keep the roots apart, and this is then the only evidence of equality. */
@@ -42,10 +40,8 @@ void reconcile_init(struct reconcile *repair, struct exchange *exchange, struct 
 void reconcile_on_difference(struct reconcile *repair, struct turn *turn, uint32_t peer, const struct store_message_beacon *beacon);
 /* We have next to nothing beside this: then no root need be compared. */
 bool reconcile_must_fill(const struct reconcile *repair, const struct store_message_beacon *beacon);
-/* Must the peer's repair wait for another one? If not, the peer leads from now on. */
-bool reconcile_must_yield(struct reconcile *repair, struct turn *turn, uint32_t peer);
 /* Somebody asks us; stream 0: by datagram. */
-void repair_answers_on_ask(struct reconcile *repair, struct turn *turn, uint32_t peer, uint32_t stream, const struct store_message *m);
+void reconcile_on_ask(struct reconcile *repair, struct turn *turn, uint32_t peer, uint32_t stream, const struct store_message *m);
 /* Somebody answers; size: of the message. */
 void reconcile_on_tell(struct reconcile *repair, struct turn *turn, uint32_t peer, const struct store_message *m, size_t size);
 void reconcile_on_timer(struct reconcile *repair, struct turn *turn, uint32_t number);
