@@ -125,15 +125,19 @@ bool candidates_print(int count, char **words)
     if (count < 2 || words[count - 1][0] == '-') {
         return false;
     }
+
     const char *prefix = words[count - 1];
     snprintf(pair, sizeof pair, "%s %s", words[0], count > 2 ? words[1] : "");
+
     signal(SIGALRM, give_up);
     alarm(WAIT_S);
+
     for (size_t i = 0; i < sizeof takers / sizeof takers[0]; i++) {
         int in_group = strcmp(takers[i].command->name, pair) == 0;
         if (!in_group && strcmp(takers[i].command->name, words[0]) != 0) {
             continue;
         }
+
         bool is_member_flag = strcmp(words[count - 2], "--node") == 0 || strcmp(words[count - 2], "--name") == 0;
         count -= 1 + is_member_flag;
         words[count] = NULL;
@@ -141,6 +145,7 @@ bool candidates_print(int count, char **words)
         if (position < 0 || (!is_member_flag && position >= takers[i].arguments)) {
             return false;
         }
+
         (is_member_flag ? offer_members : takers[i].offer)(prefix);
         return true;
     }

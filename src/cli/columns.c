@@ -31,9 +31,11 @@ static struct glyph glyph_at(const char *text)
     if ((unsigned char)*text < 0x80) {
         return glyph;
     }
+
     while (((unsigned char)text[glyph.size] & 0xc0) == 0x80) {
         glyph.size++;
     }
+
     utf8 = utf8 != NULL ? utf8 : newlocale(LC_CTYPE_MASK, "C.UTF-8", NULL);
     locale_t before = uselocale(utf8);
     wchar_t c;
@@ -91,6 +93,7 @@ void columns_add(struct columns *t, const char *const *cells, size_t count)
         t->capacity = 2 * (t->rows + 1) * t->count;
         t->cells = must(realloc(t->cells, t->capacity * sizeof *t->cells));
     }
+
     for (size_t c = 0; c < t->count; c++) {
         char *cell = must(plain_copy(bytes_of_string(c < count ? cells[c] : NULL)));
         plain_tame(cell);
@@ -134,6 +137,7 @@ static void write_row(const struct columns *t, char *const *cells, FILE *out, bo
         struct glyph cell = measure(cells[c], INT32_MAX);
         int spare = t->widths[c] - cell.width, before = (t->right >> c & 1) && spare > 0 ? spare : 0;
         const char *mark = is_terminal && cell.is_right_to_left ? LEFT_TO_RIGHT_MARK : ""; /* else the next cell changes sides */
+
         fprintf(out, "%*s%s", blanks + before, "", mark);
         if (spare < 0) {
             spare = t->widths[c] - write_shortened(out, cells[c], t->widths[c]);
@@ -141,6 +145,7 @@ static void write_row(const struct columns *t, char *const *cells, FILE *out, bo
             fputs(cells[c], out);
         }
         fputs(mark, out);
+
         blanks = spare - before + GAP;
     }
     putc('\n', out);
@@ -152,12 +157,14 @@ void columns_write(struct columns *t, FILE *out, int terminal_width)
     if (terminal_width > 0) {
         narrow(t, terminal_width);
     }
+
     if (is_empty && terminal_width > 0 && t->what != NULL) {
         fprintf(out, "No %s.\n", t->what);
     }
     for (size_t row = 0; row < t->rows && !is_empty; row++) {
         write_row(t, t->cells + row * t->count, out, terminal_width > 0);
     }
+
     for (size_t i = 0; i < t->rows * t->count; i++) {
         free(t->cells[i]);
     }

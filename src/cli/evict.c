@@ -45,11 +45,13 @@ static bool ask(const char *name, struct reply *reply)
                           .on_ack = on_ack,
                           .on_answer = on_answer,
                           .context = reply};
+
     if (!client_open(&client)) {
         return false;
     }
     bool is_asked = query_send(&client, &query) && query_wait(&client, &query);
     client_close(&client);
+
     if (is_asked && !reply->has_life && reply->is_acked) {
         return COMMAND_FAIL_FALSE("%s cannot be evicted; stop it on its host. It is Serf, an older release, or not evictable", name);
     }
@@ -69,11 +71,13 @@ static int evict(struct client *client, const char *name)
     if (status[0] == '\0') {
         return command_fail("no member is called %s; evict takes a name from `hearsay members`", name);
     }
+
     for (int round = 0; round < 2 && strcmp(status, "left") != 0; round++) {
         if (!ask(name, &reply)) {
             return EXIT_FAILED;
         }
     }
+
     for (uint64_t end = clock_now_us() + LEAVE_US; roster_ask_status(client, name, status); usleep(LOOK_US)) {
         if (strcmp(status, "left") == 0 || status[0] == '\0') {
             printf("%s has left\n", name);

@@ -55,6 +55,7 @@ static void read_nodes(struct holders *report, struct reader r, const struct hol
                          INTO_PLAIN("Problem", node.problem), INTO_PLAIN("Install", node.install))) {
             return;
         }
+
         struct holder *before = find_node(earlier, node.name), *place = find_node(report, node.name);
         if (place == NULL) {
             json_object_set_new(report->places, node.name, json_integer((json_int_t)report->count));
@@ -76,6 +77,7 @@ struct holders *holders_read(struct hearsay_bytes answer, const struct holders *
         free(report);
         return NULL;
     }
+
     report->places = must(json_object());
     report->nodes = must(malloc(sizeof *report->nodes));
     read_nodes(report, members, earlier);
@@ -96,6 +98,7 @@ void holders_free(struct holders *report)
 struct holders_tally holders_count(const struct holders *report)
 {
     struct holders_tally t = {0};
+
     for (size_t i = 0; i < report->count; i++) {
         const struct holder *node = &report->nodes[i];
         t.kept += is_in_state(node, "kept");
@@ -111,6 +114,7 @@ struct holders_tally holders_count(const struct holders *report)
         t.unhandled += strcmp(node->install, "no-handler") == 0;
         t.bytes += node->bytes;
     }
+
     t.busy = report->count - t.kept - t.refusing - t.unsupported - t.failed - t.off - t.broken - t.skipped - t.left;
     return t;
 }
@@ -143,11 +147,13 @@ static const char *detail_of(const struct holder *node)
         {"off", "it has no --items-dir"},
         {"unsupported", "no answer: a Serf agent, or an older hearsay"},
     };
+
     for (size_t i = 0; i < sizeof details / sizeof details[0]; i++) {
         if (is_in_state(node, details[i][0]) && !(is_in_state(node, "rejected") && node->problem[0] != '\0')) {
             return details[i][1];
         }
     }
+
     if (is_in_state(node, "kept") && node->install[0] == '\0') {
         return "an older hearsay, which does not tell how its handlers ended";
     }
@@ -162,6 +168,7 @@ static int compare_names(const void *a, const void *b)
 static void print_nodes(struct holders *report, bool lists_all, bool lists_unhandled)
 {
     struct columns table = {.what = "members", .right = 1u << 2};
+
     qsort(report->nodes, report->count, sizeof *report->nodes, compare_names);
     for (size_t i = 0; i < report->count; i++) {
         const struct holder *node = &report->nodes[i];
@@ -170,6 +177,7 @@ static void print_nodes(struct holders *report, bool lists_all, bool lists_unhan
         if (!lists_all && (is_done || is_in_state(node, "skipped"))) {
             continue;
         }
+
         if (table.rows == 0) {
             COLUMNS_ADD(&table, "NODE", "STATE", "HAS", "DETAIL");
         }
@@ -177,6 +185,7 @@ static void print_nodes(struct holders *report, bool lists_all, bool lists_unhan
                  report->size == 0 ? 100u * is_in_state(node, "kept") : (unsigned)(100 * node->bytes / report->size));
         COLUMNS_ADD(&table, node->name, holders_state(node->state, node->install), share, detail_of(node));
     }
+
     if (table.rows > 0) {
         columns_print(&table);
         putchar('\n');
@@ -191,6 +200,7 @@ static void print_json(const struct holders *report)
         json_add(&nodes, FIELDS(field_map(node->name, FIELDS(field_str("state", node->state), field_uint("bytes", node->bytes),
                                                              field_str("problem", node->problem), field_str("install", node->install)))));
     }
+
     plain_print_json(FIELDS(field_str("item", report->item), field_str("name", report->name), field_str("origin", report->origin),
                             field_uint("size", report->size), field_uint("began_ms", report->began_ms),
                             field_bool("withdrawal", report->is_withdrawal), field_bool("joining", report->is_joining),
@@ -208,14 +218,17 @@ void holders_print(struct holders *report, bool is_json, bool lists_all)
         print_json(report);
         return;
     }
+
     print_nodes(report, lists_all && !report->is_withdrawal, 2 * t.unhandled <= t.kept);
     plain_tame(report->name);
     plain_tame(report->item);
     plain_tame(report->origin);
+
     if (report->is_withdrawal) {
         printf("%zu of %zu nodes have removed %s.\n", t.kept, report->count, report->name);
         return;
     }
+
     printf("%zu of %zu nodes have %s (item %.12s, %llu bytes, sent by %s %s ago).\n", t.kept, report->count - t.skipped, report->name,
            report->item, (unsigned long long)size, report->origin, columns_age(age, now_ms > sent_ms ? now_ms - sent_ms : 0));
     if (t.unhandled > 0) {

@@ -65,14 +65,17 @@ void problem_print_wrapped(const char *text, int column, int indent)
     for (char before = '\0'; *text != '\0'; text += before != '\0') {
         size_t command = text[0] == '`' ? 1 + strcspn(text + 1, "`\n") : 0, size = command + strcspn(text + command, " \n");
         char *word = plain_tame_copy(bytes_of(text, size));
+
         if (before == '\n' || (before == ' ' && column + 1 + columns_width(word) > COLUMNS)) {
             column = printf("\n%*s", indent, "") - 1;
         } else if (before == ' ') {
             column += printf(" ");
         }
+
         fputs(word, stdout);
         column += columns_width(word);
         free(word);
+
         text += size;
         before = *text;
     }

@@ -66,6 +66,7 @@ static int judge_rollout(const struct rollout *r, const struct holders *report)
     if (report->is_joining) {
         return command_fail("the agent has not joined its cluster yet; it will pass the item on when it has");
     }
+
     if (t.busy > 0) {
         result = command_fail("no progress for %s; the agents go on, and `hearsay spread %.12s` shows how far they are", r->timeout, r->id);
     }
@@ -81,6 +82,7 @@ static int judge_rollout(const struct rollout *r, const struct holders *report)
         result =
             command_fail("%s %s down; wait for that to end, see force-leave, or use --ignore-failed", names, t.failed == 1 ? "is" : "are");
     }
+
     bool is_for_nobody = result == EXIT_DONE && t.kept == 0 && !r->is_earlier;
     return is_for_nobody ? command_fail("no node that keeps items matches --tag; see `hearsay members --tag`") : result;
 }
@@ -103,18 +105,21 @@ static int follow(struct rollout *r)
     uint64_t progress_at = clock_now_us();
     struct holders *report = NULL;
     r->shown_at = 0;
+
     for (unsigned pause = PAUSE_FIRST_US;; pause = pause * 3 / 2 < PAUSE_MAX_US ? pause * 3 / 2 : PAUSE_MAX_US) {
         char what[80];
         usleep(pause);
         if ((report = ask_members(r, report)) == NULL) {
             return EXIT_FAILED;
         }
+
         struct holders_tally t = holders_count(report);
         progress_at = t.bytes != last.bytes || t.busy != last.busy ? clock_now_us() : progress_at;
         bool is_confirmed = t.unsupported == 0 || t.unsupported == last.unsupported; /* one answer may be lost */
         if ((t.busy == 0 && is_confirmed && !report->is_joining) || clock_now_us() - progress_at > r->timeout_ms * 1000) {
             return conclude(r, report);
         }
+
         size_t all = t.kept + t.busy + t.refusing + t.broken;
         snprintf(what, sizeof what, "fetched; %zu of %zu nodes are done", t.kept, all);
         rollout_show_progress(r, what, t.bytes, report->size * all);
@@ -128,9 +133,11 @@ int rollout_follow(struct rollout *r)
     if (strspn(r->id, "0123456789abcdef") != HEARSAY_ITEM_ID_DIGITS) {
         return command_fail("the agent sent an invalid answer");
     }
+
     if (!r->is_not_waiting) {
         return follow(r);
     }
+
     if (!r->is_earlier && command_is_json) {
         plain_print_json(FIELDS(field_str("item", r->id)), 0);
     } else if (!r->is_earlier) {

@@ -40,11 +40,13 @@ static json_t *ask_for_problems(struct client *client)
 {
     uint64_t began_at = clock_now_us();
     json_t *answer = ask_for_json(client, "problems", FIELDS(field_bool("Fresh", true), field_bool("Notes", true)));
+
     for (uint64_t ms = 0; json_is_true(json_object_get(answer, "asking")) && ms < WAIT_MS; ms = (clock_now_us() - began_at) / 1000) {
         const json_t *silent = json_object_get(answer, "silent");
         if (ms > CLIENT_PATIENCE_MS + LOOK_EVERY_MS) {
             client_say_waiting(client, json_array_size(silent) == 1 ? PROBLEM_FIELD(json_array_get(silent, 0), "name") : "other members");
         }
+
         json_decref(answer);
         (void)poll(NULL, 0, LOOK_EVERY_MS);
         answer = ask_for_json(client, "problems", FIELDS(field_bool("Fresh", false), field_bool("Notes", true)));
@@ -58,10 +60,12 @@ static json_t *ask_for_status(struct client *client)
     json_t *own = all == NULL ? NULL : ask_for_json(client, "document", FIELDS(field_str("Name", "status")));
     json_t *store = json_object_get(own, "store");
     json_t *services = json_is_object(store) ? ask_for_json(client, "service-list", FIELDS(field_bool("Unhealthy", true))) : NULL;
+
     bool is_merged = json_object_set(all, "members", json_object_get(own, "members")) == 0 &&
                      json_object_set_new(all, "unhealthy_services",
                                          json_is_object(store) ? json_incref(json_object_get(services, "services")) : json_array()) == 0 &&
                      json_object_set(all, "store", store) == 0;
+
     json_decref(own);
     json_decref(services);
     if (!is_merged) {
@@ -149,6 +153,7 @@ static json_t *shorten(const json_t *statements)
 {
     json_t *shown = must(json_array());
     size_t incidents = 0, problems = 0, silent = 0;
+
     for (size_t i = 0; i < json_array_size(statements); i++) {
         json_t *one = json_array_get(statements, i);
         size_t *count = &silent;
@@ -157,6 +162,7 @@ static json_t *shorten(const json_t *statements)
         } else if (json_object_get(one, "id") != NULL) {
             count = &problems;
         }
+
         if (++*count <= ROWS_SHOWN || is_whole) {
             json_array_append(shown, one);
         }
@@ -213,8 +219,10 @@ static void print_services(const json_t *status)
         puts("services  none in trouble");
         return;
     }
+
     printf("services  %zu in trouble, with %zu unhealthy instance%s\n\n", count_names(list), json_array_size(list),
            json_array_size(list) == 1 ? "" : "s");
+
     COLUMNS_ADD(&table, "NAME", "NODE", "STATE", "SINCE", "OUTPUT");
     for (size_t i = 0; i < rows_of(list); i++) {
         const json_t *s = json_array_get(list, i);
@@ -222,6 +230,7 @@ static void print_services(const json_t *status)
         COLUMNS_ADD(&table, PROBLEM_FIELD(s, "name"), PROBLEM_FIELD(s, "node"), has_failed ? "node failed" : PROBLEM_FIELD(s, "state"),
                     problem_age(status, s, "since_ms", age), has_failed ? "" : PROBLEM_FIELD(s, "output"));
     }
+
     columns_print(&table);
     print_rest(list);
 }
@@ -234,14 +243,17 @@ static void print_agent(const json_t *status)
 static void print_status(const json_t *status)
 {
     const json_t *members = json_object_get(status, "members"), *store = json_object_get(status, "store");
+
     print_statements(status);
     print_agent(status);
     printf("members   %lld alive, %lld suspect, %lld failed, %lld left\n", number_of(members, "alive"), number_of(members, "suspect"),
            number_of(members, "failed"), number_of(members, "left"));
+
     if (!json_is_object(store)) {
         puts("store     off");
         return;
     }
+
     printf("store     %lld %s, %lld bytes, %s\n", number_of(store, "entries"), number_of(store, "entries") == 1 ? "entry" : "entries",
            number_of(store, "bytes"), json_is_true(json_object_get(store, "durable")) ? "on disk" : "in memory");
     print_services(status);

@@ -23,15 +23,18 @@ void tar_add(gzFile tar, const char *folder, const char *name, struct hearsay_by
     struct tar_header header = {
         .mode = "0000600", .user = "0000000", .group = "0000000", .type = '0', .magic = "ustar", .version = {'0', '0'}};
     unsigned sum = 0;
+
     snprintf(header.name, sizeof header.name, "%s", name);
     snprintf(header.folder, sizeof header.folder, "%s", folder);
     snprintf(header.size, sizeof header.size, "%011o", (unsigned)content.size);
     snprintf(header.time, sizeof header.time, "%011o", (unsigned)time(NULL));
+
     memset(header.checksum, ' ', sizeof header.checksum);
     for (size_t i = 0; i < BLOCK; i++) {
         sum += ((const uint8_t *)&header)[i];
     }
     snprintf(header.checksum, sizeof header.checksum, "%06o", sum);
+
     gzwrite(tar, &header, BLOCK);
     gzwrite(tar, content.data, (unsigned)content.size);
     gzwrite(tar, zeros, (unsigned)(-content.size % BLOCK));

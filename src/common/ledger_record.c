@@ -33,6 +33,7 @@ static struct ledger_slots ledger_slots_of_keep(const struct ledger_keep *k)
                              .from = k->from,
                              .name = k->name,
                              .payload = k->payload};
+
     if (k->type == HEARSAY_EVENTS_MISSED) {
         s.flags |= STORED_MISSED;
         s.last_number = k->last_number;
@@ -85,18 +86,22 @@ void ledger_record_encode(const struct ledger_record *record, struct text *out)
     struct ledger_slots s = ledger_slots_of(record);
     const char *from = s.from == NULL ? "" : s.from, *name = s.name == NULL ? "" : s.name;
     const uint64_t numbers[] = {s.reader, record->at_ms, s.life, s.number, s.last_number, s.ltime};
+
     size_t size = LEDGER_FIXED + strlen(from) + 1 + strlen(name) + 1 + s.payload.size;
     uint8_t *frame = (uint8_t *)text_extend(out, LEDGER_FRAME + size);
     struct writer w = writer_of(frame + LEDGER_FRAME, size);
+
     bool has_life = s.kind >= STORED_POSITION && s.kind <= STORED_RELEASE && record->kind != LEDGER_LARGE;
     writer_u8(&w, (uint8_t)(has_life && s.life % 2 == 0 ? s.kind + STORED_NEW_KIND : s.kind));
     writer_u8(&w, (uint8_t)s.flags);
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         writer_u64(&w, numbers[i]);
     }
+
     writer_put(&w, from, strlen(from) + 1);
     writer_put(&w, name, strlen(name) + 1);
     writer_put(&w, s.payload.data, s.payload.size);
+
     bytes_put_u32(frame, (uint32_t)size);
     bytes_put_u64(frame + 4, bytes_hash(writer_bytes(&w), 0));
 }
@@ -124,6 +129,7 @@ static struct ledger_keep ledger_keep_of(const struct ledger_slots *s)
                             .from = s->from,
                             .name = s->name,
                             .payload = s->payload};
+
     if ((s->flags & STORED_MISSED) != 0) {
         k.type = HEARSAY_EVENTS_MISSED;
         k.last_number = s->last_number;
@@ -185,14 +191,17 @@ bool ledger_record_decode(struct hearsay_bytes body, struct ledger_record *recor
     struct ledger_slots s = {0};
     uint64_t at_ms = 0;
     uint64_t *numbers[] = {&s.reader, &at_ms, &s.life, &s.number, &s.last_number, &s.ltime};
+
     s.kind = reader_u8(&in) % STORED_NEW_KIND;
     s.flags = reader_u8(&in);
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         *numbers[i] = reader_u64(&in);
     }
+
     s.from = ledger_take_text(&in);
     s.name = ledger_take_text(&in);
     s.payload = reader_take(&in, reader_left(&in));
+
     *record = ledger_record_of(&s);
     record->at_ms = at_ms;
     return !in.is_bad;

@@ -48,6 +48,7 @@ static enum fit fit_of(const char *word, const char *known)
     if (errors == 0) {
         return FIT_SAME;
     }
+
     if (strlen(word) < 3) {
         return FIT_NONE;
     }
@@ -74,6 +75,7 @@ void suggestion_offer(struct suggestion *s, const char *name, const char *shown)
         s->fit = fit;
         s->count = 0;
     }
+
     if (fit < s->fit || s->count == SUGGESTIONS_MAX) {
         return;
     }
@@ -82,6 +84,7 @@ void suggestion_offer(struct suggestion *s, const char *name, const char *shown)
             return;
         }
     }
+
     snprintf(s->best[s->count++], SUGGESTION_SIZE, "%s", shown);
 }
 

@@ -35,11 +35,13 @@ void credentials_apply(struct config *config)
         {"http.key", "", &config->http_tls_key},
         {"http.crt", "", &config->http_tls_cert},
     };
+
     const char *folder = getenv("HEARSAY_SECRETS");
     for (size_t i = 0; folder != NULL && i < sizeof known / sizeof known[0]; i++) {
         struct text value = {0};
         char **setting = known[i].setting;
         text_printf(&value, "%s%s/%s", known[i].mark, folder, known[i].file);
+
         /* Earlier versions ignored http.crt: it counts only where a key lacks its certificate. */
         bool is_wanted = setting != &config->http_tls_cert || (*setting == NULL && config->http_tls_key != NULL);
         if (is_wanted && is_filled(value.data + strlen(known[i].mark))) {
@@ -47,6 +49,7 @@ void credentials_apply(struct config *config)
             secret_forget(*setting);
             *setting = must(strdup(value.data));
         }
+
         text_deinit(&value);
     }
 }
@@ -58,6 +61,7 @@ void credentials_name_originals(char *text, size_t size)
     if (copies == NULL || copies[0] == '\0' || originals == NULL) {
         return;
     }
+
     for (const char *found; (found = strstr(rest, copies)) != NULL; rest = found + strlen(copies)) {
         text_printf(&out, "%.*s%s", (int)(found - rest), rest, originals);
     }

@@ -19,10 +19,12 @@ static void answer_self(struct call *call)
     char id[CONSUL_ID_SIZE];
     (void)hearsay_find_member(agent->node, agent->name, &self);
     shapes_id(bytes_of_string(agent->name), id);
+
     const struct field *config =
         FIELDS(field_str("Datacenter", agent->config->consul_datacenter), field_str("NodeName", agent->name), field_str("NodeID", id),
                field_str("Revision", hearsay_version()), field_bool("Server", false), field_str("Version", VERSION));
     json_open(&call->body, FIELDS(field_map("Config", config), field_json("DebugConfig", "{}"), field_json("Stats", "{}")));
+
     json_key(&call->body, "Member", "");
     shapes_member(call, &self);
     shapes_open_tags(&call->body, "Meta", &self);
@@ -75,6 +77,7 @@ static void reply_fired(struct call *call, struct op_result result)
     struct hearsay_bytes payload = call->request->body;
     uint64_t unique[] = {uv_hrtime(), agent_unix_ms(call->agent)};
     char id[CONSUL_ID_SIZE];
+
     if (result.code == OP_TOO_LARGE) {
         call_fail(call, 413, "name and payload of an event have at most %u bytes", call->agent->event_bytes_max);
     } else if (!call_refuses(call, result)) {
@@ -184,10 +187,12 @@ static void tidy_path(struct call *call)
          hearsay_next_entry(call->agent->node, bytes_of_string(path + 7), &after, &entry))) {
         return;
     }
+
     if (strcmp(call->request->method, "DELETE") == 0 && call_argument(call, "recurse") != NULL) {
         call->fault = "nothing was deleted: write the prefix without '//', '/./' and '/../'";
         return;
     }
+
     for (const char *at = path; *at != '\0';) {
         size_t size = 1 + strcspn(at + 1, "/");
         if (strncmp(at, "/../", 4) == 0) {
@@ -225,6 +230,7 @@ static bool read_options(struct call *call, const struct route *route)
     const char *dc = call_argument(call, "dc"), *index = call_argument(call, "index"), *wait = call_argument(call, "wait");
     const char *own = call->agent->config->consul_datacenter;
     call->index = index == NULL ? 0 : strtoull(index, NULL, 10);
+
     if (dc != NULL && dc[0] != '\0' && strcmp(dc, own) != 0) {
         call_fail(call, 500, "No path to datacenter: this one is '%s' (--consul-datacenter)", own);
     } else if (index != NULL && strspn(index, "0123456789") != strlen(index)) {
@@ -253,8 +259,10 @@ static void on_member(void *part, const struct hearsay_event *event)
     struct hearsay_entry entry;
     struct hearsay_service service;
     struct text prefix = {0};
+
     consul->member_changes++;
     web_wake(web, web_topic(ABOUT_SERVICE, after));
+
     text_printf(&prefix, "%s%s/", HEARSAY_SERVICE_PREFIX, event->member.name);
     while (event->type == HEARSAY_MEMBER_UPDATE && hearsay_next_entry(web->agent->node, text_bytes(&prefix), &after, &entry)) {
         if (hearsay_service_decode(entry.value, &service)) {

@@ -53,6 +53,7 @@ void register_maintain(struct call *call)
     if (reason == NULL || reason[0] == '\0') {
         reason = id == NULL ? NO_REASON("node") : NO_REASON("service");
     }
+
     if (id != NULL && registry_find(call->agent->registry, id) == NULL) {
         call_fail(call, 404, "No service registered with ID \"%s\"", id);
     } else if (enable == NULL || !switch_read(enable, &is_on)) {
@@ -84,6 +85,7 @@ void register_check(struct call *call)
     json_error_t problem;
     json_t *check = document_load_request(call->request->body.data, call->request->body.size, 0, &problem);
     const char *id = text_of(check, "ServiceID", text_of(check, "service_id", ""));
+
     if (check == NULL) {
         call_fail(call, 400, "Request decode failed: %s", problem.text);
     } else if (!json_is_object(check)) {
@@ -119,6 +121,7 @@ void register_report(struct call *call)
     enum hearsay_service_state state;
     status = verb[0] == 'u' ? text_of(update, "Status", "") : status;
     note = verb[0] == 'u' ? text_of(update, "Output", "") : note == NULL ? "" : note;
+
     if (!definition_state(status, &state)) {
         call_fail(call, 400, "Invalid check status: '%.60s'; send a JSON object whose Status is passing, warning or critical", status);
     } else {
@@ -240,11 +243,13 @@ void register_health(struct call *call)
     bool is_by_id = strncmp(call->name - 4, "/id/", 4) == 0;
     const char *format = call_argument(call, "format");
     int worst = -1;
+
     for (const struct own *own = call->agent->registry->first; own != NULL; own = own->next) {
         if (strcmp(is_by_id ? own->d.id : own->d.name, call->name) == 0 && (int)registry_state(own) > worst) {
             worst = (int)registry_state(own);
         }
     }
+
     if ((format != NULL && strcmp(format, "text") == 0) || strncmp(call->request->accept, "text/plain", 10) == 0) {
         text_puts(&call->body, worst < 0 ? "no such service" : hearsay_service_state_text((enum hearsay_service_state)worst));
         call->answer->type = WEB_TEXT;
@@ -261,6 +266,7 @@ void register_health(struct call *call)
         text_puts(&call->body, "[");
         web_list_give(call, &list);
     }
+
     if (call->answer->status == 200) {
         call->answer->status = (const int[]){404, 200, 429, 503, 503}[worst + 1];
     }

@@ -37,6 +37,7 @@ void shapes_member(struct call *call, const struct hearsay_member *member)
                                   field_uint("Port", member->address.port), field_uint("Status", statuses[member->status]),
                                   field_uint("ProtocolMin", v[0]), field_uint("ProtocolMax", v[1]), field_uint("ProtocolCur", v[2]),
                                   field_uint("DelegateMin", v[3]), field_uint("DelegateMax", v[4]), field_uint("DelegateCur", v[5])));
+
     shapes_open_tags(&call->body, "Tags", member);
     json_add(&call->body, FIELDS(FIELD_IF(!hearsay_find_tag(member, "dc", &known), field_str("dc", call->agent->config->consul_datacenter)),
                                  FIELD_IF(!hearsay_find_tag(member, "role", &known), field_str("role", "node"))));
@@ -65,9 +66,11 @@ void shapes_service(struct call *call, const struct hearsay_service *service, st
     struct text *out = &call->body;
     struct hearsay_service own = {.rtt = 0}; /* without the address of its node */
     struct extras extras;
+
     (void)hearsay_service_decode(value, &own);
     extras_read(value, &extras);
     struct hearsay_service_weights weights = hearsay_service_decode_weights(value);
+
     json_add(out, FIELDS(field_text(KEY("ID"), service->id), field_text(is_flat ? "ServiceName" : "Service", service->name),
                          field_text(KEY("Address"), extras.host.size > 0 ? extras.host : bytes_of_string(HOST_TEXT(&own.address))),
                          field_uint(KEY("Port"), service->address.port),
@@ -89,6 +92,7 @@ size_t shapes_checks(const struct hearsay_service *service, const struct extras 
         const struct extra_check *extra = &extras->checks[count];
         struct consul_check *check = &checks[count];
         *check = (struct consul_check){.notes = extra->notes, .type = extra->type, .state = extra->state};
+
         if (extra->id.size > 0) {
             snprintf(check->id, sizeof check->id, "%.*s", TEXT(extra->id));
         } else {
@@ -96,15 +100,18 @@ size_t shapes_checks(const struct hearsay_service *service, const struct extras 
         }
         snprintf(check->name, sizeof check->name, extra->name.size > 0 ? "%.*s" : "Service '%.*s' check",
                  TEXT(extra->name.size > 0 ? extra->name : service->name));
+
         if (!has_output && check->state == service->state) {
             check->output = service->output;
             has_output = true;
         }
     }
+
     struct consul_check *last = &checks[count];
     if (extras->node_maintenance.size > 0 && bytes_equal(extras->node_maintenance, service->output)) {
         return count; /* only its node is in maintenance */
     }
+
     if (service->state == HEARSAY_SERVICE_MAINTENANCE) {
         *last = (struct consul_check){.name = "Service Maintenance Mode",
                                       .notes = service->output,

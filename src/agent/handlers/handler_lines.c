@@ -57,16 +57,19 @@ static struct handler *parse(struct handlers *h, const char *line, char *error, 
 {
     const char *equals = strchr(line, '=');
     struct handler *r = must(calloc(1, sizeof *r));
+
     r->h = h;
     r->end = &r->oldest;
     r->line = must(strdup(line));
     r->reader = bytes_hash(bytes_of_string(line), 0) | UINT64_C(1) << 63;
     r->script = equals == NULL ? r->line : r->line + (equals - line) + 1;
+
     size_t length = equals == NULL ? 0 : (size_t)(equals - line);
     snprintf(r->selectors, sizeof r->selectors, "%.*s%s", (int)length, line, length == 0 ? "*" : "");
     if ((parse_judge(r, line, length) || parse_selectors(r, line, length)) && r->script[0] != '\0') {
         return r;
     }
+
     snprintf(error, size,
              "event handler '%.*s...' must be SCRIPT or EVENT=SCRIPT, where EVENT is member-join, member-leave, member-failed,"
              " member-update, member-reap, user, user:NAME, query, query:NAME, item, item:NAME, events-missed, *, service:NAME or"
@@ -93,6 +96,7 @@ static void drop_all(struct handlers *h, struct handler *r)
             log_script(LOG_WARN, "Script", r->script, "", " is no longer configured, so %u events that waited for it were dropped",
                        r->count);
         }
+
         if (r->running == NULL) {
             handler_free(r);
         } else {
@@ -123,6 +127,7 @@ static void take_over(struct handler **old, struct handler **fresh)
     struct handler *kept = *old, *r = *fresh, before = *kept;
     *old = kept->next;
     *fresh = kept;
+
     if (kept->reader != r->reader) {
         event_journal_rename(r->h->journal, kept->reader, r->reader);
         kept->reader = r->reader;
@@ -130,6 +135,7 @@ static void take_over(struct handler **old, struct handler **fresh)
         kept->watchers = r->watchers; /* another script must get the state anew */
         r->watchers = before.watchers;
     }
+
     kept->next = r->next, kept->line = r->line, kept->script = r->script, kept->filter = r->filter;
     r->line = before.line, r->filter = before.filter;
     memcpy(kept->selectors, r->selectors, sizeof kept->selectors);
@@ -148,6 +154,7 @@ bool handlers_set(struct handlers *h, const struct words *lines, char *error, si
         }
         end = &(*end)->next;
     }
+
     for (int pass = 0; pass < 3; pass++) {
         for (struct handler **at = &fresh; *at != NULL; at = &(*at)->next) {
             struct handler **old = pass == 0 ? find(&h->first, (*at)->line) : find_predecessor(&h->first, *at, pass == 1);
@@ -156,6 +163,7 @@ bool handlers_set(struct handlers *h, const struct words *lines, char *error, si
             }
         }
     }
+
     drop_all(h, h->first);
     h->first = fresh;
     h->turn = 0;
@@ -187,6 +195,7 @@ void handlers_visit(const struct handlers *h, void (*visit)(void *context, const
             snprintf(filter, sizeof filter, "judge%s%s", r->cause == NULL ? "" : ":", r->cause == NULL ? "" : r->cause);
             visit(context, filter, r->script);
         }
+
         for (size_t i = 0; i < r->filter.words.count; i++) {
             visit(context, r->filter.words.at[i], r->script);
         }

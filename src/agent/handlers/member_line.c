@@ -17,6 +17,7 @@ void member_line_put(struct text *out, const struct hearsay_member *member)
 {
     struct hearsay_bytes key, value;
     struct text role = {0}, tags = {0};
+
     for (size_t position = 0; hearsay_next_tag(member, &position, &key, &value);) {
         if (key.size == 4 && memcmp(key.data, "role", 4) == 0) {
             put_clean(&role, value);
@@ -26,12 +27,14 @@ void member_line_put(struct text *out, const struct hearsay_member *member)
         text_puts(&tags, "=");
         put_clean(&tags, value);
     }
+
     put_clean(out, (struct hearsay_bytes){(const uint8_t *)member->name, strlen(member->name)});
     text_printf(out, "\t%s\t", HOST_TEXT(&member->address));
     text_put(out, role.data, role.size);
     text_puts(out, "\t");
     text_put(out, tags.data, tags.size);
     text_puts(out, "\n");
+
     text_deinit(&role);
     text_deinit(&tags);
 }

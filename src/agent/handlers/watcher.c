@@ -51,6 +51,7 @@ void watcher_destroy_all(struct watcher *w)
             w->errand->is_void = true;
             errand_release(w->errand);
         }
+
         watcher_drop_draft(w);
         json_decref(w->told);
         json_decref(w->queued);

@@ -24,10 +24,12 @@ static char *read_file(const char *what, const char *path, char *error, size_t s
         free(text);
         return NULL;
     }
+
     while (lines_next(&lines, &line, &length)) {
         size_t blanks = strspn(line, " \t");
         for (line += blanks, length -= blanks; length > 0 && strchr(" \t", line[length - 1]) != NULL; length--) {
         }
+
         if (used + length >= FILE_MAX) {
             snprintf(error, size, "the TLS %s %s is larger than 1 MiB: give a file with only this agent's %s", what, path, what);
             explicit_bzero(text, used);
@@ -35,10 +37,12 @@ static char *read_file(const char *what, const char *path, char *error, size_t s
             text = NULL;
             break;
         }
+
         memcpy(text + used, line, length);
         used += length;
         text[used++] = '\n';
     }
+
     lines_close(&lines);
     return text;
 }
@@ -66,8 +70,10 @@ static bool read_validity(const gnutls_datum_t *chain, struct http_validity *val
     if (gnutls_x509_crt_list_import2(&certificates, &count, chain, GNUTLS_X509_FMT_PEM, 0) < 0) {
         return false;
     }
+
     validity->from = gnutls_x509_crt_get_activation_time(certificates[0]);
     validity->until = gnutls_x509_crt_get_expiration_time(certificates[0]);
+
     for (unsigned i = 0; i < count; i++) {
         gnutls_x509_crt_deinit(certificates[i]);
     }
@@ -79,10 +85,12 @@ static bool load_pair(struct tls_pair *pair, const char *certificate, const char
 {
     gnutls_datum_t chain = {(unsigned char *)pair->certificate, (unsigned)strlen(pair->certificate)};
     gnutls_datum_t secret = {(unsigned char *)pair->key, (unsigned)strlen(pair->key)};
+
     if (!read_validity(&chain, &pair->validity)) {
         snprintf(error, size, "the TLS certificate %s %s", certificate, cause(pair->certificate, "CERTIFICATE-----"));
         return false;
     }
+
     int result = gnutls_certificate_set_x509_key_mem(pair->credentials, &chain, &secret, GNUTLS_X509_FMT_PEM);
     if (result == GNUTLS_E_CERTIFICATE_KEY_MISMATCH) {
         snprintf(error, size, "the TLS key %s does not belong to the certificate %s", key, certificate);
@@ -102,6 +110,7 @@ struct tls_pair *tls_read(const char *certificate, const char *key, char *error,
         free(pair);
         return NULL;
     }
+
     pair->holders = 1;
     pair->certificate = read_file("certificate", certificate, error, size);
     pair->key = pair->certificate == NULL ? NULL : read_file("key", key, error, size);
@@ -129,6 +138,7 @@ void tls_release(struct tls_pair *pair)
     if (pair == NULL || --pair->holders > 0) {
         return;
     }
+
     if (pair->key != NULL) {
         explicit_bzero(pair->key, FILE_MAX);
     }

@@ -30,9 +30,11 @@ static void end_trial(void *user, const struct seek_round *round)
     struct hearsay_uv *uv = agent->uv;
     given->is_on_trial = false;
     given->not_before_ms = uv_now(agent->loop) + PAUSE_MS;
+
     if (agent->state != AGENT_IS_RUNNING) {
         return;
     }
+
     if (round->contacted > 0) {
         forget_other_keys(agent);
         log_put(LOG_WARN, "agent: %s uses the given key, which a rotation had replaced; this agent now uses it again", given->peer);
@@ -63,6 +65,7 @@ static void on_join_result(void *part, const struct hearsay_event *event)
     if (!given->is_candidate || given->is_on_trial || now < given->not_before_ms || event->errors != JOIN_FAULT_KEY) {
         return;
     }
+
     hearsay_address_text(&event->other_address, given->peer, sizeof given->peer);
     if (given->is_stale) {
         log_put(LOG_WARN,
@@ -87,6 +90,7 @@ void given_key_open(struct given_key *given, struct agent *agent)
     const struct config *config = agent->config;
     struct hearsay_key key;
     char error[200];
+
     *given = (struct given_key){.agent = agent};
     given->is_candidate = config->encrypt_key != NULL && config->keyring_file != NULL &&
                           secret_parse_key(config->encrypt_key, "the encryption key", &given->key, error, sizeof error);
@@ -94,6 +98,7 @@ void given_key_open(struct given_key *given, struct agent *agent)
         given->is_candidate = key.size != given->key.size || memcmp(key.bytes, given->key.bytes, key.size) != 0;
     }
     explicit_bzero(&key, sizeof key);
+
     if (given->is_candidate) {
         given->is_stale = persist_keyring_is_newer(config);
         agent_listen(agent, EVENT(HEARSAY_JOIN_RESULT), on_join_result, given);

@@ -38,6 +38,7 @@ static void conclude(struct rekey *r, bool has_all)
     if (is_refused && r->attempts >= ATTEMPTS) {
         problem_begin(&key_not_rotated, "", "The key file has changed, but the rotation fails: %s.", r->refusal);
     }
+
     bool is_done = !is_refused && (has_all || r->attempts >= ATTEMPTS);
     if (is_refused || r->is_overtaken) {
         r->step = HEARSAY_KEYS_INSTALL;
@@ -45,6 +46,7 @@ static void conclude(struct rekey *r, bool has_all)
         r->step = r->step == HEARSAY_KEYS_INSTALL ? HEARSAY_KEYS_USE : HEARSAY_KEYS_REMOVE;
         r->attempts = has_all ? r->attempts - 1 : r->attempts;
     }
+
     agent_later(r->agent, is_done ? 0 : RETRY_MS, ask, r);
 }
 
@@ -70,18 +72,21 @@ static void ask(void *part)
     if (r->is_asking || agent->state != AGENT_IS_RUNNING) {
         return;
     }
+
     if (!find_old(r, &old)) {
         log_put(LOG_INFO, "agent: the key of the changed file is now the only one");
         problem_end(&key_not_rotated, "");
         explicit_bzero(&old, sizeof old);
         return;
     }
+
     r->query = (struct query){.hear = hear};
     r->is_asking = true;
     r->is_overtaken = false;
     r->answers = 0;
     r->refusal[0] = '\0';
     query_add(agent, &r->query);
+
     hearsay_err err = hearsay_uv_query_keys(agent->uv, r->step, r->step == HEARSAY_KEYS_REMOVE ? &old : &r->key, 0, &r->query.ticket);
     explicit_bzero(&old, sizeof old);
     if (err != HEARSAY_OK) {
@@ -89,6 +94,7 @@ static void ask(void *part)
         snprintf(r->refusal, sizeof r->refusal, "%s", hearsay_err_text(err));
         conclude(r, false);
     }
+
     agent_flush(agent);
 }
 
@@ -100,9 +106,11 @@ static void on_reloaded(void *part)
     if (*given == NULL || fresh == NULL || strcmp(*given, fresh) == 0 || !secret_parse_key(fresh, "", &r->key, error, sizeof error)) {
         return;
     }
+
     log_put(LOG_INFO, "agent: the key file has changed: rotating the key of the cluster");
     secret_forget(*given);
     *given = must(strdup(fresh));
+
     r->step = HEARSAY_KEYS_INSTALL;
     r->is_overtaken = r->is_asking;
     r->attempts = 0;

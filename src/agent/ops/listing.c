@@ -62,16 +62,19 @@ static void sort_nodes(struct listing *rows, const struct agent *agent, const ch
     struct distance *nodes = must(calloc(rows->added + 1, sizeof *nodes)), *end = nodes;
     struct hearsay_coordinate from, to;
     bool is_placed = near != NULL && hearsay_get_coordinate(agent->node, near, &from);
+
     for (; !listing_is_over(&unsorted); end++, rows->added--) {
         *end = (struct distance){-1, listing_take(&unsorted, NULL)};
         if (is_placed && strcmp(end->node, near) != 0) {
             end->rtt = hearsay_get_coordinate(agent->node, end->node, &to) ? hearsay_round_trip(&from, &to) : INFINITY;
         }
     }
+
     qsort(nodes, (size_t)(end - nodes), sizeof *nodes, by_distance);
     for (const struct distance *d = nodes; d < end; d++) {
         listing_mark(rows, d->node, NULL, 0);
     }
+
     free(nodes);
     listing_deinit(&unsorted);
 }
@@ -108,15 +111,18 @@ static void mark_nodes(struct listing *rows, const struct agent *agent)
     const struct catalog_walk *walk = &rows->cursor->walk;
     struct marking marking = {.agent = agent, .rows = rows};
     rows->done = rows->marks.size = rows->added = 0;
+
     if (walk->kind >= WALK_MEMBERS) {
         ops_mark_members(rows, agent);
     } else {
         instances_each(agent, walk->name, bytes_of(NULL, 0), mark_if_selected, &marking);
     }
+
     if (slice_is_over(&marking.slice)) {
         rows->marks.size = 0;
         hearsay_services_each_node(agent->catalog, hearsay_uv_now(agent->uv), walk->name, mark_node, rows);
     }
+
     if (walk->kind != WALK_NEAREST) {
         sort_nodes(rows, agent, walk->near);
     }
@@ -146,9 +152,11 @@ static void step_to_service(const struct agent *agent, struct listing *rows)
         rows->cursor = NULL;
         return;
     }
+
     c->walk.name = keep(c->name_room, bytes_of_string(name));
     struct hearsay_services_counts counts = hearsay_services_count(agent->catalog, c->walk.name);
     bool is_wanted = c->walk.kind == WALK_SPELLINGS || ops_is_lower_case(name);
+
     if (is_wanted && c->has_one_node) {
         rows->done = 0;
     } else if (is_wanted && (!c->walk.skips_healthy_names || counts.healthy < counts.instances)) {
@@ -163,9 +171,11 @@ static bool step_to_mark(const struct agent *agent, struct listing *rows, struct
     if (rows->is_of_registry) {
         return (row->own = registry_find(agent->registry, name)) != NULL;
     }
+
     bool is_row = (c == NULL || c->walk.kind >= WALK_MEMBERS) && hearsay_find_member(agent->node, name, &row->member);
     row->service = (struct hearsay_service){.node = name, .node_status = is_row ? row->member.status : HEARSAY_NONE};
     is_row = is_row && (c == NULL || c->walk.selects(agent, rows->context.data, &row->service));
+
     if (c != NULL && (c->walk.kind < WALK_MEMBERS || (c->walk.kind == WALK_BOTH && is_row))) {
         c->node = name;
         c->id.size = 0;

@@ -57,10 +57,12 @@ enum watch_step ops_watch_next(struct agent *agent, struct watch *watch, struct 
         watch->next = WATCH_NOTHING;
         return WATCH_REFUSED;
     }
+
     if (watch->is_of_services) {
         ops_follow_gap(agent);
         return next_of_services(agent, watch);
     }
+
     if (watch->next == WATCH_ENTRY && hearsay_next_entry(agent->node, prefix, &after, entry)) {
         text_set(&watch->after, entry->key);
         return WATCH_ENTRY;
@@ -70,6 +72,7 @@ enum watch_step ops_watch_next(struct agent *agent, struct watch *watch, struct 
         watch->is_incomplete = ops_gap(agent, NEED_ALL_ENTRIES) != NULL;
         return WATCH_LISTED;
     }
+
     if (watch->next == WATCH_CHANGE) {
         enum hearsay_change found = hearsay_next_change(agent->node, prefix, &watch->number, entry);
         if (found == HEARSAY_CHANGE_FOUND) {
@@ -79,6 +82,7 @@ enum watch_step ops_watch_next(struct agent *agent, struct watch *watch, struct 
             return WATCH_NOTHING;
         }
     }
+
     watch->next = WATCH_ENTRY;
     watch->number = ops_newest_change(agent); /* what changes during the list follows it as a change */
     text_clear(&watch->after);

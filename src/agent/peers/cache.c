@@ -32,12 +32,14 @@ static struct cached *add_entry(struct agent *agent, const struct cache_kind *ki
             oldest = link;
         }
     }
+
     if (count >= kind->most) {
         if (oldest == NULL) {
             return NULL;
         }
         remove_entry(oldest);
     }
+
     struct cached *entry = must(calloc(1, kind->size));
     *entry = (struct cached){.next = agent->cache, .kind = kind};
     text_put(&entry->key, key.data, key.size);

@@ -74,6 +74,7 @@ static void ask_for_page(struct agent *agent, struct fetch *f)
 {
     const char *names[NAMES_MAX];
     size_t name_bytes = 0;
+
     f->owing = 0;
     for (size_t i = 0; i < f->count; i++) {
         if (owes_page(f, &f->sources[i])) {
@@ -81,6 +82,7 @@ static void ask_for_page(struct agent *agent, struct fetch *f)
             name_bytes += strlen(f->sources[i].name) + 3;
         }
     }
+
     uint8_t payload[DOCUMENT_NAME_MAX + 32];
     struct writer w = writer_of(payload, sizeof payload);
     msgpack_put_array(&w, 4);
@@ -88,17 +90,20 @@ static void ask_for_page(struct agent *agent, struct fetch *f)
     msgpack_put_text(&w, f->name);
     msgpack_put_uint(&w, f->stamp);
     msgpack_put_uint(&w, f->page);
+
     bool do_names_fit = f->owing <= NAMES_MAX && name_bytes <= agent->query_bytes_max / 2;
     struct hearsay_question question = {.name = DOCUMENT_QUERY,
                                         .payload = writer_bytes(&w),
                                         .nodes = names,
                                         .node_count = do_names_fit ? f->owing : 0,
                                         .timeout_us = PAGE_WAIT_US * (uint64_t)(f->tries + 1 == PAGE_TRIES ? 2 : 1)};
+
     hearsay_err err = f->owing == 0 ? HEARSAY_OK : hearsay_uv_query(agent->uv, &question, &f->query.ticket);
     if (f->owing == 0 || err != HEARSAY_OK) {
         end_fetch(f, hearsay_err_text(err));
         return;
     }
+
     query_add(agent, &f->query);
     agent_flush(agent);
 }
@@ -118,12 +123,14 @@ static void take_page(const struct agent *agent, struct fetch *f, const char *fr
     if (s == NULL || !owes_page(f, s)) {
         return;
     }
+
     struct reader r = reader_of(answer);
     bool is_known = msgpack_get_array(&r) >= 3 && msgpack_get_uint(&r, UINT64_MAX) == DOCUMENT_VERSION;
     uint64_t pages = msgpack_get_uint(&r, PAGES_MAX);
     struct hearsay_bytes bytes = msgpack_get_raw(&r);
     f->owing--;
     f->bytes += bytes.size;
+
     if (!is_known || r.is_bad) {
         end_source(f, s, "its answer cannot be read");
     } else if (pages == 0) {
@@ -160,10 +167,12 @@ static void hear_page(struct agent *agent, struct query *query, const struct hea
     } else if (event->type == HEARSAY_QUERY_DONE) {
         give_up_on_silent(agent, f);
     }
+
     if (f->owing == 0) {
         f->page++;
         f->tries = 0;
     }
+
     if (f->owing == 0 || event->type == HEARSAY_QUERY_DONE) {
         query_drop(agent, query);
         ask_for_page(agent, f);

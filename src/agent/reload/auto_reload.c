@@ -61,6 +61,7 @@ static void on_looked(struct disk_job *job)
     if (a->agent->state != AGENT_IS_RUNNING) {
         return;
     }
+
     if (a->previous == 0 && !a->is_recent) {
         a->loaded = a->seen;
     }
@@ -68,6 +69,7 @@ static void on_looked(struct disk_job *job)
         a->loaded = a->seen;
         agent_notify(a->agent, AGENT_RELOAD_WANTED);
     }
+
     a->previous = a->seen;
     agent_later(a->agent, LOOK_EVERY_MS, start_looking, a);
 }

@@ -29,9 +29,11 @@ bool item_requests_send(struct session *session, uint64_t seq, struct hearsay_by
                    INTO("Keep", &chunk.keeps), INTO("Tags", &tags), INTO("Private", &chunk.is_private))) {
         return false;
     }
+
     const char *text = session_string(session, name), *lines = session_string(session, tags);
     chunk.tags = strlen(lines) == tags.size ? lines : "=";
     chunk.name = strlen(text) == name.size ? text : "";
+
     struct op *op = chunk.user = session_op(session, seq, session_end_with_fields);
     struct chunk_upload *upload = op_create_state(op, sizeof *upload, NULL);
     upload->ends_keeping = chunk.offset == 0 && !chunk.keeps && ops_ends_keeping(session->agent, chunk.name, chunk.tags);
@@ -101,9 +103,11 @@ static void answer_poll(const struct op *op, struct op_result result)
         session_end(op, result.text, NULL);
         return;
     }
+
     struct hearsay_member m;
     struct text members = {0}, left = {0};
     size_t count = 0, left_count = 0;
+
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &m);) {
         if (m.status == HEARSAY_ALIVE || m.status == HEARSAY_SUSPECT || m.status == HEARSAY_FAILED) {
             fields_put(&members, FIELDS(field_str("Name", m.name), field_str("State", ops_state_without_answer(p, &m))));
@@ -113,11 +117,13 @@ static void answer_poll(const struct op *op, struct op_result result)
             left_count++;
         }
     }
+
     session_end(op, "",
                 FIELDS(field_str("Item", p->id), field_str("Name", p->name), field_str("From", p->from), field_uint("Size", p->size),
                        field_uint("AtMs", p->sent_ms), field_bool("Withdrawal", p->is_withdrawal),
                        field_bool("Joining", ops_gap(agent, NEED_MEMBERS) != NULL), field_array("Members", count, text_bytes(&members)),
                        field_array("Answers", p->count, text_bytes(&p->answers)), field_array("Left", left_count, text_bytes(&left))));
+
     text_deinit(&left);
     text_deinit(&members);
 }

@@ -87,6 +87,7 @@ bool session_write_lists(struct session *session)
         uint64_t begun = turn_clock();
         bool is_over = listing_write(session->agent, &list->rows, &list->body);
         turn_clock_check(begun);
+
         if (is_over) {
             list->answer(session, list);
             drop_list(session, list);

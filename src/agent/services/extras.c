@@ -21,13 +21,16 @@ size_t extras_write(const struct extras *extras, unsigned texts, uint8_t value[H
 {
     struct writer w = writer_of(value, HEARSAY_SERVICE_VALUE_MAX);
     w.size = size;
+
     add_text(&w, value, "host", extras->host);
     add_text(&w, value, "node_maintenance", extras->node_maintenance);
+
     if (extras->check_count > 0) {
         msgpack_put_text(&w, "checks");
         msgpack_put_array(&w, (uint32_t)extras->check_count);
         value[0]++;
     }
+
     for (const struct extra_check *check = extras->checks; check < extras->checks + extras->check_count; check++) {
         msgpack_put_array(&w, CHECK_FIELDS);
         msgpack_put_raw(&w, bytes_of(check->id.data, texts > 0 ? check->id.size : 0));
@@ -43,15 +46,18 @@ static void read_checks(struct reader *r, struct extras *extras)
 {
     extras->check_count = msgpack_get_array(r);
     r->is_bad |= extras->check_count > DEFINITION_CHECKS_MAX;
+
     for (size_t i = 0; i < extras->check_count && !r->is_bad; i++) {
         struct extra_check *check = &extras->checks[i];
         uint32_t fields = msgpack_get_array(r);
         r->is_bad |= fields < CHECK_FIELDS;
+
         check->id = msgpack_get_raw(r);
         check->name = msgpack_get_raw(r);
         check->notes = msgpack_get_raw(r);
         check->type = msgpack_get_raw(r);
         check->state = (enum hearsay_service_state)msgpack_get_uint(r, HEARSAY_SERVICE_CRITICAL);
+
         for (; fields > CHECK_FIELDS && !r->is_bad; fields--) { /* of a later release */
             msgpack_skip(r);
         }

@@ -45,11 +45,13 @@ static hearsay_err walk(struct agent *agent, struct leftovers *l, const char *on
     struct hearsay_bytes after = text_bytes(cursor);
     char prefix[HEARSAY_KEY_MAX], name[HEARSAY_KEY_MAX];
     hearsay_err err = HEARSAY_OK;
+
     snprintf(prefix, sizeof prefix, "%s%s%s", HEARSAY_SERVICE_PREFIX, only, only[0] == '\0' ? "" : "/");
     bool has_entry = hearsay_next_entry(agent->node, bytes_of_string(prefix), &after, &entry);
     while (has_entry && err == HEARSAY_OK && !slice_is_over(&slice)) {
         snprintf(name, sizeof name, "%.*s", (int)node_of(entry.key).size, (const char *)node_of(entry.key).data);
         bool deletes = only[0] == '\0' ? is_due(agent, l, name) : strcmp(name, only) == 0;
+
         size_t count = 0;
         do {
             after = text_set(cursor, entry.key); /* a delete may move the entry */
@@ -59,11 +61,13 @@ static hearsay_err walk(struct agent *agent, struct leftovers *l, const char *on
             }
             has_entry = hearsay_next_entry(agent->node, bytes_of_string(prefix), &after, &entry);
         } while (has_entry && err == HEARSAY_OK && bytes_equal(node_of(entry.key), bytes_of_string(name)) && !slice_is_over(&slice));
+
         if (count > 0) {
             log_put(LOG_INFO, "agent: removed %zu service%s of %s, which is gone", count, count == 1 ? "" : "s", name);
         }
         *removed += count;
     }
+
     if (!has_entry || err != HEARSAY_OK) {
         text_clear(cursor);
     }
@@ -101,10 +105,12 @@ static void sweep(void *part)
     if (l->agent->state != AGENT_IS_RUNNING) {
         return;
     }
+
     if (l->cursor.size == 0) {
         l->ripe_ms = (int64_t)uv_now(l->agent->loop) - (int64_t)rank(l->agent) * STEP_MS;
     }
     bool is_whole = walk(l->agent, l, "", &l->cursor, &(uint64_t){0}) == HEARSAY_OK && l->cursor.size == 0;
+
     int64_t wait_ms = (int64_t)l->patience_ms / 100;
     for (void *at = json_object_iter(l->due), *next; at != NULL; at = next) {
         int64_t left_ms = json_integer_value(json_object_iter_value(at)) - l->ripe_ms;
@@ -115,6 +121,7 @@ static void sweep(void *part)
             wait_ms = left_ms;
         }
     }
+
     agent_later(l->agent, l->cursor.size > 0 ? 1 : wait_ms > STEP_MS ? (uint64_t)wait_ms : STEP_MS, sweep, l);
 }
 

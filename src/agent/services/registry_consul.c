@@ -33,14 +33,17 @@ static void apply_defaults(json_t *check)
     json_int_t warnings = json_integer_value(json_object_get(check, "failures_before_warning"));
     json_object_del(check, "failures_before_warning");
     json_object_set(check, "initial", json_object_get(check, "status")); /* only a file may have a status that is no state */
+
     raise_span(check, "interval", 1);
     raise_span(check, DEFINITION_DEREGISTER, 60);
+
     if (json_object_get(check, "ttl") != NULL) { /* each report counts */
         json_object_del(check, "success_threshold");
         json_object_del(check, "failure_threshold");
     } else if (failures > 1 || json_integer_value(json_object_get(check, "success_threshold")) > 1) {
         json_object_set_new(check, "warning_threshold", json_integer(warnings > 0 ? warnings : failures > 0 ? failures : 1));
     }
+
     if (json_object_get(check, "http") != NULL) {
         add_header(check, "User-Agent", "Consul Health Check");
         add_header(check, "Accept", "text/plain, text/*, */*");
@@ -79,6 +82,7 @@ static const char *admit(struct registry *r, json_t *service, const json_t *fres
 {
     struct complaint c;
     json_t *checks = json_object_get(service, "checks");
+
     for (size_t i = 0; i < json_array_size(fresh); i++) {
         json_t *check = json_array_get(fresh, i);
         size_t at = find_check(checks, definition_text(check, "id"));
@@ -86,15 +90,18 @@ static const char *admit(struct registry *r, json_t *service, const json_t *fres
         json_array_remove(checks, at);
         json_array_insert(checks, at, check);
     }
+
     char id[HEARSAY_SERVICE_ID_MAX + 1];
     struct own *own = registry_parse(r, service, &c);
     if (own == NULL) {
         return registry_say("%s", c.text);
     }
+
     own->goes_by_ids = true;
     snprintf(id, sizeof id, "%s", own->d.id);
     const char *refusal = registry_admit(r, own, false);
     own = refusal[0] == '\0' ? registry_find(r, id) : NULL;
+
     for (size_t i = 0; own != NULL && i < json_array_size(fresh); i++) {
         struct check *check = own->checks[place_of(own, definition_text(json_array_get(fresh, i), "id"))];
         if (check->definition->kind == CHECK_TTL && check->state != HEARSAY_SERVICE_CRITICAL) {
@@ -113,9 +120,11 @@ const char *registry_merge(struct registry *r, struct hearsay_bytes json, bool r
     if (service == NULL) {
         return registry_say("%s", json.size == 0 ? "the body is empty" : given == NULL ? problem.text : c.text);
     }
+
     const char *id = definition_id(service);
     json_t *old = definition_of(replaces_checks ? NULL : registry_find(r, id)), *fresh = json_incref(json_object_get(service, "checks"));
     json_object_set_new(service, "checks", old == NULL ? json_array() : json_incref(json_object_get(old, "checks")));
+
     const char *refusal = admit(r, service, fresh);
     json_decref(fresh);
     json_decref(old);

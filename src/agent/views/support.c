@@ -62,6 +62,7 @@ static void put_setting(struct text *out, const struct config *config, const str
     if (field->key == NULL || !(is_text || is_number || kind == CONFIG_WORDS || kind == CONFIG_SERVICES)) {
         return;
     }
+
     json_key(out, field->key, "");
     if (is_text) {
         text_json_c(out, kind == CONFIG_SECRET ? "(hidden)" : *(char *const *)value);

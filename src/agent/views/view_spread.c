@@ -22,6 +22,7 @@ static void write_nodes(struct agent *agent, struct listing *rows, struct text *
     struct detail detail;
     const struct spread_node *n = &detail.node;
     (void)agent;
+
     for (const char *name; (name = listing_next(rows, out, &detail)) != NULL;) {
         struct field hops =
             n->hops == SPREAD_NO_HOPS ? NAMED(field_int("Hops", -1), field_nil("hops")) : field_int(NAMED("Hops", "hops"), n->hops);
@@ -36,11 +37,13 @@ void view_spread(const struct spreading *s, struct listing *rows, struct text *o
 {
     enum face face = FACE_OF(rows);
     const struct spread *spread = &s->spread;
+
     for (const struct spread_node *n = spread->nodes; n != NULL && n < spread->nodes + spread->count; n++) {
         struct detail detail = {*n, ""};
         bytes_copy(detail.from, n->from, n->from == NULL ? 0 : strnlen(n->from, HEARSAY_NAME_MAX));
         listing_mark(rows, n->name, &detail, offsetof(struct detail, from) + strlen(detail.from) + 1);
     }
+
     listing_open(rows, write_nodes, out,
                  FIELDS(field_text(NAMED("Name", "name"), s->event.name), field_uint(NAMED("LTime", "ltime"), s->event.ltime),
                         field_uint(NAMED("AtMs", "began_ms"), s->began_ms), FOR_RPC(field_bool("IsOrigin", spread->has_origin)),

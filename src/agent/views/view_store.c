@@ -27,6 +27,7 @@ static void put_member(struct listing *rows, struct text *out, const struct hear
     static const struct hearsay_store_peer none = {.name = NULL};
     char root[33];
     const struct hearsay_store_peer *p = peer == NULL ? &none : peer;
+
     listing_put(
         rows, out,
         FIELDS(field_str("name", member->name), FOR_HTTP(field_bool("up", p->is_up)),
@@ -66,9 +67,11 @@ void view_store_figures(const struct agent *agent, enum face face, struct text *
         text_puts(out, "\xc0"); /* nil */
         return;
     }
+
     if (unwritable == NULL && s.is_clock_astray) {
         unwritable = "the store refuses writes, because this machine's clock is too far from the others'";
     }
+
     fields_put(out,
                FIELDS(field_str("name", agent->name), field_uint("entries", s.entries), field_uint("tombstones", s.tombstones),
                       field_uint("bytes", s.bytes), field_uint("memory_bytes", s.memory), root_field(s.root, sizeof s.root, root),
@@ -90,10 +93,12 @@ void view_store(struct agent *agent, struct listing *rows, struct text *out)
     struct hearsay_member member;
     struct hearsay_store_peer peer;
     struct text figures = {0}, failed = {0};
+
     json_t *ends = must(json_object()); /* by name: the position behind each peer */
     for (size_t position = 0; hearsay_next_store_peer(agent->node, &position, &peer);) {
         json_object_set_new_nocheck(ends, peer.name, json_integer((json_int_t)position));
     }
+
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &member);) {
         size_t end = (size_t)json_integer_value(json_object_get(ends, member.name));
         if (!member.is_self && (face == FACE_RPC || end > 0)) {
@@ -103,10 +108,12 @@ void view_store(struct agent *agent, struct listing *rows, struct text *out)
             json_item_str(&failed, member.name);
         }
     }
+
     view_store_figures(agent, face, &figures);
     listing_open(rows, write_members, out,
                  FIELDS(field_encoded("store", text_bytes(&figures)), FIELD_IF(failed.size > 0, field_list("failed_peers", &failed)),
                         LISTING_ROWS(rows, NAMED("members", "peers"))));
+
     text_deinit(&figures);
     text_deinit(&failed);
     json_decref(ends);

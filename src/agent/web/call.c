@@ -60,6 +60,7 @@ void call_switch(struct call *call, const char *name, bool *is_on, const char *f
     if (value == NULL) {
         return;
     }
+
     if (value[0] == '\0' || strcmp(value, "yes") == 0 || strcmp(value, "on") == 0) {
         *is_on = true;
     } else if (strcmp(value, "no") == 0 || strcmp(value, "off") == 0) {

@@ -36,11 +36,13 @@ static void check_expiry(void *part)
     struct http_validity valid = c->module->validity(c->http);
     int64_t left_s = valid.until - (int64_t)(agent_unix_ms(c->agent) / 1000);
     char when[32];
+
     if (left_s < 0) {
         problem_begin(&expired, c->path, "The certificate %s expired at %s.", c->path, expiry_text(c, when));
     } else {
         problem_end(&expired, c->path);
     }
+
     if (left_s >= 0 && left_s < NOTICE_S && left_s < (valid.until - valid.from) / 5) {
         problem_begin(&expiring, c->path, "The certificate %s expires at %s.", c->path, expiry_text(c, when));
     } else {
@@ -77,6 +79,7 @@ static void use_certificate(void *part)
     struct certificate *c = part;
     char when[32];
     c->mtime = c->fresh_mtime;
+
     if (c->fresh != NULL) {
         c->module->use_pair(c->http, c->fresh);
         c->fresh = NULL;

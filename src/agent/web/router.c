@@ -15,6 +15,7 @@ static const struct route *find_route(struct call *call, const struct route **ot
         if (route->kind == ROUTE_COMMAND && call->agent->config->has_http_commands <= 0) {
             continue;
         }
+
         size_t size = strlen(route->path);
         if (strncmp(path, route->path, size) != 0 || (route->path[size - 1] != '/' && path[size] != '\0')) {
             continue;
@@ -22,6 +23,7 @@ static const struct route *find_route(struct call *call, const struct route **ot
         if (*other != NULL && strcmp((*other)->path, route->path) != 0) {
             break; /* a shorter path */
         }
+
         *other = route;
         call->name = path + size;
         if (strcmp(method, route->method) == 0) {
@@ -39,10 +41,12 @@ static const struct route *admit(struct call *call, void *context, const struct 
     if (listener->api.tidy_path != NULL) {
         listener->api.tidy_path(call);
     }
+
     const struct route *other, *route = find_route(call, &other);
     if (!access_admits(call, route, other != NULL && other->kind == ROUTE_OPEN)) {
         return NULL;
     }
+
     if (route == NULL) {
         listener->api.refuse_route(call, other);
     }
@@ -65,6 +69,7 @@ static bool knows_parameters(struct call *call, const struct route *route)
             return false;
         }
     }
+
     if (call->request->condition != NULL && !call_is_reading(call)) { /* not 412: a client would read and try again for ever */
         call_fail(call, 400,
                   "%s is not supported, and nothing was changed: the agents' stores are equal only eventually, so a write cannot depend on "
@@ -72,6 +77,7 @@ static bool knows_parameters(struct call *call, const struct route *route)
                   call->request->condition);
         return false;
     }
+
     return api->read_options == NULL || api->read_options(call, route);
 }
 

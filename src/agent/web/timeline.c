@@ -29,6 +29,7 @@ static void end_burst(void *part)
             text_deinit(&line);
         }
     }
+
     memset(t->counts, 0, sizeof t->counts);
 }
 
@@ -53,15 +54,18 @@ static void keep_event(void *part, const struct hearsay_event *event)
     struct timeline *t = part;
     struct text line = {0};
     struct hearsay_event brief = *event;
+
     /* A large event arrives as a user event without a time. It may be a file, which neither the page nor other members are to show. */
     size_t most = event->type == HEARSAY_USER_EVENT && event->ltime == 0 ? 0 : PAYLOAD_BYTES;
     brief.payload.size = event->payload.size < most ? event->payload.size : most;
+
     if (admit(t, hearsay_event_text(event->type)) && eventlog_line(&line, &brief, agent_unix_ms(t->agent))) {
         line.size -= strlen("}\n");
         json_add(&line, FIELDS(FIELD_IF(brief.payload.size < event->payload.size, field_uint("payload_bytes", event->payload.size))));
         text_puts(&line, "}");
         backlog_put(&t->lines, line.data, line.size);
     }
+
     text_deinit(&line);
 }
 
@@ -94,6 +98,7 @@ static void offer_lines(void *part, struct text *out)
     const struct timeline *t = part;
     const struct backlog *both[] = {&t->earlier.lines, &t->lines};
     size_t left = both[0]->bytes + both[1]->bytes;
+
     for (size_t i = 0; i < 2; i++) {
         uint64_t cursor = 0, lost;
         for (const char *line; (line = backlog_next(both[i], &cursor, &lost)) != NULL; left -= strlen(line) + 1) {

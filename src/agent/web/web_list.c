@@ -43,10 +43,12 @@ void web_list_give(struct call *call, struct web_list *list)
         put_slice(call, list);
         call_give(call);
     }
+
     if (!has_room || listing_is_over(&list->rows)) {
         listing_deinit(&list->rows);
         return;
     }
+
     struct web_talk *talk = web_talk(call, ABOUT_NOTHING, bytes_of(NULL, 0));
     talk->list = memcpy(must(malloc(sizeof *list)), list, sizeof *list);
     talk->list->name = call->name;

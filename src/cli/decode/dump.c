@@ -70,17 +70,20 @@ static long read_hex(const char *text, uint8_t *room)
     for (; *text != '\0'; text++) {
         bool is_prefix = high < 0 && (*text == '0' || *text == '\\') && text[1] == 'x';
         int value = hex_digit(*text);
+
         if (is_prefix) {
             has_prefix = true;
             text++;
             continue;
         }
+
         if (value < 0 && high < 0 && (is_blank(*text) || *text == ',' || (*text == ':' && !has_prefix))) {
             continue;
         }
         if (value < 0) {
             return -1;
         }
+
         if (high >= 0) {
             room[count++] = (uint8_t)(high * 16 + value);
         }
@@ -102,9 +105,11 @@ static bool take_bytes(struct dump *d, struct hearsay_bytes line)
         finish(d);
         d->width = line.size;
     }
+
     reserve(d, line.size);
     memcpy(d->bytes + d->size, line.data, line.size);
     d->size += line.size;
+
     d->is_wrapped = line.size == d->width && is_wrap_width(d->width) && d->sink->is_whole != NULL &&
                     (d->size > DATAGRAM_USUAL || !d->sink->is_whole(d->sink->context, bytes_of(d->bytes, d->size)));
     if (!d->is_wrapped) {
@@ -118,6 +123,7 @@ static bool take_hex(struct dump *d, const char *text)
     uint8_t *room = must(malloc(strlen(text) / 2 + 1));
     long count = read_hex(text, room);
     bool is_fine = true;
+
     if (count < 0) {
         d->strange = d->strange == 0 ? d->number : d->strange;
     } else if (d->strange > 0 && !d->had_dumps) {
@@ -125,6 +131,7 @@ static bool take_hex(struct dump *d, const char *text)
     } else if (count > 0) {
         is_fine = take_bytes(d, bytes_of(room, (size_t)count));
     }
+
     free(room);
     return is_fine;
 }
@@ -142,12 +149,14 @@ static bool read_offset(const char *text, struct offset *o)
 {
     *o = (struct offset){.is_marked = text[0] == '0' && text[1] == 'x'};
     text += o->is_marked ? 2 : 0;
+
     size_t digits = 0;
     for (int value; (value = hex_digit(text[digits])) >= 0 && digits < 16; digits++) {
         o->hex = o->hex << 4 | (size_t)value;
         o->octal = value > 7 || o->octal == SIZE_MAX ? SIZE_MAX : o->octal << 3 | (size_t)value;
         o->decimal = value > 9 || o->decimal == SIZE_MAX ? SIZE_MAX : o->decimal * 10 + (size_t)value;
     }
+
     o->rest = text + digits;
     if (*o->rest == ':') {
         o->is_marked = true;
@@ -165,11 +174,13 @@ static size_t read_groups(const struct offset *o, size_t most, uint8_t *room)
     while (is_blank(*text)) {
         text++;
     }
+
     while (count < most) {
         size_t length = strspn(text, "0123456789abcdefABCDEF"), first = count;
         if (length == 0 || length % 2 != 0 || length > 32 || !(is_blank(text[length]) || text[length] == '\0')) {
             break;
         }
+
         for (size_t i = 0; i < length && count < most; i += 2) {
             room[count++] = (uint8_t)(hex_digit(text[i]) * 16 + hex_digit(text[i + 1]));
         }
@@ -178,6 +189,7 @@ static size_t read_groups(const struct offset *o, size_t most, uint8_t *room)
             room[first] = room[first + 1];
             room[first + 1] = second;
         }
+
         text += length;
         size_t gap = 0;
         for (; is_blank(*text); text++) {
@@ -214,6 +226,7 @@ static bool take_dump(struct dump *d, const struct offset *o)
     } else if (!follows(d, o)) {
         return refuse(d, d->number, "has an offset that does not follow the line before; if lines were left out for *, dump with -v");
     }
+
     size_t most = d->width == 0 ? WIDTH_MOST : d->width;
     reserve(d, most);
     d->line_begin = d->size;
@@ -230,12 +243,14 @@ static bool take_line(struct dump *d, const char *text)
     while (is_blank(*text)) {
         text++;
     }
+
     if (*text == '\0' || *text == '#' || (*text == '*' && d->is_open)) {
         if (d->is_wrapped) {
             finish(d);
         }
         return true;
     }
+
     bool is_dump = read_offset(text, &offset) && (offset.hex == 0 ? read_groups(&offset, sizeof first, first) > 0 : d->is_open);
     return is_dump ? take_dump(d, &offset) : take_hex(d, text);
 }
@@ -247,6 +262,7 @@ bool dump_read(struct source *source, struct frame_sink *sink, char *error, size
     char *line;
     size_t length;
     bool is_fine = true;
+
     lines_begin(&lines, source_take, source);
     while (is_fine && lines_next(&lines, &line, &length)) {
         d.number = (unsigned)lines.number;
@@ -255,6 +271,7 @@ bool dump_read(struct source *source, struct frame_sink *sink, char *error, size
         }
         is_fine = take_line(&d, line);
     }
+
     if (is_fine && lines.problem != NULL) {
         snprintf(error, size, "line %llu: %s", (unsigned long long)lines.number, lines.problem);
         is_fine = false;
@@ -263,6 +280,7 @@ bool dump_read(struct source *source, struct frame_sink *sink, char *error, size
         is_fine = d.strange == 0 || d.had_dumps ||
                   refuse(&d, d.strange, "is not hex: write two digits for each byte, with or without blanks, colons, commas, 0x or \\x");
     }
+
     lines_close(&lines);
     free(d.bytes);
     return is_fine;

@@ -74,9 +74,11 @@ static void take_ip(struct frame_sink *sink, struct hearsay_bytes in, struct fra
         sink->skipped.others++;
         return;
     }
+
     uint8_t protocol = in.data[version == 4 ? 9 : 6];
     const uint8_t *addresses = in.data + (version == 4 ? 12 : 8);
     uint8_t size = version == 4 ? 4 : 16;
+
     if (version == 4 && (bytes_get_u16(in.data + 6) & 0x3fff) != 0) {
         sink->skipped.fragments++;
     } else if (protocol == 6) {

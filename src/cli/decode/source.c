@@ -45,15 +45,18 @@ static bool fill(struct source *s)
     if (s->is_over) {
         return false;
     }
+
     if (s->at > 0) {
         memmove(s->data, s->data + s->at, s->size - s->at);
         s->size -= s->at;
         s->at = 0;
     }
+
     if (s->capacity - s->size < STEP) {
         s->capacity = s->capacity == 0 ? 2 * STEP : 2 * s->capacity;
         s->data = must(realloc(s->data, s->capacity));
     }
+
     int got = gzread(s->file, s->data + s->size, (unsigned)STEP);
     int code = Z_OK;
     (void)gzerror(s->file, &code);
@@ -62,6 +65,7 @@ static bool fill(struct source *s)
                      : code == Z_BUF_ERROR ? "the gzipped file is cut short"
                                            : "the gzipped file is damaged";
     }
+
     s->size += got > 0 ? (size_t)got : 0;
     s->is_over = got <= 0 || s->problem != NULL;
     return got > 0;

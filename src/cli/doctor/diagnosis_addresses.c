@@ -74,6 +74,7 @@ void diagnosis_of_addresses(const struct census *c, struct findings *f)
     if (c->is_outside) {
         say_outside(c, f);
     }
+
     for (uint32_t s = 0; s < c->subject_count; s++) {
         if (c->subjects[s].is_misplaced) {
             say_misplaced(c, &c->subjects[s], f);

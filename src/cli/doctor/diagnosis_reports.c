@@ -37,6 +37,7 @@ struct problem_set diagnosis_of_reports(const struct census *c, struct findings 
             (void)problem_set_add(&set, census_key(c, i), bytes_of_string(c->observations[i].report), 0);
         }
     }
+
     for (size_t i = 0; i < set.count; i++) {
         struct shared_problem *p = &set.at[i];
         plain_tame(p->id);

@@ -267,6 +267,7 @@ static unsigned owner_of_ring(const char *ring)
 static unsigned owner_of_name(const char *name)
 {
     unsigned found = OWNERS;
+
     for (const char *word = name; *word != '\0'; word += strspn(word, "-_.")) {
         size_t length = strcspn(word, "-_.");
         for (unsigned owner = 0; owner < OWNERS; owner++) {

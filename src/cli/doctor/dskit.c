@@ -20,6 +20,7 @@ bool dskit_read_pair(struct hearsay_bytes bytes, struct dskit_pair *pair)
     struct reader r = reader_of(bytes);
     struct protobuf_field f;
     *pair = (struct dskit_pair){.is_deleted = false};
+
     while (protobuf_next(&r, &f)) {
         if (f.number == PAIR_KEY) {
             pair->key = f.bytes;
@@ -77,6 +78,7 @@ static bool read_instance(struct hearsay_bytes bytes, struct dskit_instance *ins
 {
     struct reader r = reader_of(bytes);
     struct protobuf_field f;
+
     while (protobuf_next(&r, &f)) {
         if (f.number == INSTANCE_ADDRESS) {
             take_text(instance->address, f.bytes);
@@ -114,6 +116,7 @@ static bool walk(struct hearsay_bytes ring, void (*take)(void *context, const st
     struct reader r = reader_of(ring);
     struct protobuf_field f;
     struct dskit_instance instance;
+
     while (protobuf_next(&r, &f)) {
         if (f.number != RING_ENTRY) {
             continue;

@@ -34,19 +34,24 @@ static void run_trial(struct item_cluster *c, struct item_trial *t)
 {
     struct world *world = c->cluster->world;
     uint64_t began = world->now;
+
     for (uint32_t seat = 0; seat < t->nodes; seat++) {
         c->disks[seat].judges = judges;
         c->disks[seat].conduct = seat >= t->nodes - t->liars ? ITEM_LYING : ITEM_HONEST;
     }
+
     uint32_t item = item_cluster_send(c, 0, t->mib << 20, false);
     t->one_us = (t->mib << 23) / t->mbit;
+
     world_run(world, began + t->one_us / 2);
     for (uint32_t seat = 1; seat <= t->crashes; seat++) {
         item_cluster_crash(c, seat);
         item_cluster_boot(c, seat);
     }
+
     t->is_finished = item_cluster_finish(c, item, PATIENCE_TIMES * t->one_us + PATIENCE_US);
     t->all_us = world->now - began;
+
     for (uint32_t seat = 0; seat < t->nodes; seat++) {
         const struct hearsay_counters *counters = hearsay_counters(c->cluster->seats[seat]->host->node);
         uint64_t bytes_in = item_cluster_bytes_in(c, seat);
@@ -61,6 +66,7 @@ static void print_trial(const struct item_cluster *c, const struct item_trial *t
     double all_s = (double)t->all_us / 1e6, one_s = (double)t->one_us / 1e6, received = (double)t->bytes_in_max / (double)(t->mib << 20);
     double wait_ms = (double)c->packet_wait_us / 1e3 / (double)c->packets, wait_max_ms = (double)c->packet_wait_max_us / 1e3;
     unsigned long long probes = t->probes, failed = t->probes_failed;
+
     if (command_is_json) {
         json_print(stdout, FIELDS(field_bool("finished", t->is_finished), field_rounded("all_s", all_s, 6),
                                   field_rounded("one_s", one_s, 6), field_rounded("received_max", received, 6),
@@ -68,6 +74,7 @@ static void print_trial(const struct item_cluster *c, const struct item_trial *t
                                   field_uint("probes", probes), field_uint("probes_failed", failed)));
         return;
     }
+
     printf("%s %u nodes have the item after %.2f s: %.2f times the %.2f s of sending it to one.\n", t->is_finished ? "All" : "Not all",
            (unsigned)t->nodes, all_s, all_s / one_s, one_s);
     printf("No node received more than %.4f times the item.\n", received);

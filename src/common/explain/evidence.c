@@ -37,6 +37,7 @@ void evidence_destroy(struct evidence *e)
     if (e == NULL) {
         return;
     }
+
     for (uint32_t i = 0; i < e->party_count; i++) {
         free(e->parties[i].name);
         free(e->parties[i].address);
@@ -46,6 +47,7 @@ void evidence_destroy(struct evidence *e)
     for (uint32_t i = 0; i < e->fact_count; i++) {
         free((void *)(uintptr_t)e->facts[i].text);
     }
+
     table_deinit(&e->by_name);
     free(e->parties);
     free(e->facts);
@@ -91,8 +93,10 @@ void evidence_add(struct evidence *e, struct fact fact)
         e->fact_count >= (is_common ? EVIDENCE_FACTS_MAX / 2 : EVIDENCE_FACTS_MAX)) {
         return;
     }
+
     struct hearsay_bytes text = bytes_of_string(fact.text);
     fact.text = is_common || text.size == 0 || text.size > HEARSAY_PROBLEM_TEXT_MAX ? NULL : copy_of(text);
+
     fact.next = e->parties[fact.subject].first_fact;
     e->parties[fact.subject].first_fact = e->fact_count;
     e->facts = grown(e->facts, e->fact_count, sizeof *e->facts);
@@ -104,6 +108,7 @@ void evidence_merge(struct evidence *e, const struct evidence *other)
     if (other == NULL) {
         return;
     }
+
     uint32_t *numbers = must(calloc(other->party_count, sizeof *numbers));
     for (uint32_t i = 0; i < other->party_count; i++) {
         numbers[i] = evidence_party(e, other->parties[i].name);
@@ -111,12 +116,14 @@ void evidence_merge(struct evidence *e, const struct evidence *other)
             evidence_place(e, numbers[i], other->parties[i].address, bytes_of_string(other->parties[i].site));
         }
     }
+
     for (uint32_t i = 0; i < other->fact_count; i++) {
         struct fact fact = other->facts[i];
         fact.observer = numbers[fact.observer];
         fact.subject = numbers[fact.subject];
         evidence_add(e, fact);
     }
+
     e->writes = other->writes > e->writes ? other->writes : e->writes;
     free(numbers);
 }

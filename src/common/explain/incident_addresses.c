@@ -124,6 +124,7 @@ static struct tenants count_tenants(const struct evidence *e, uint32_t host)
         if (party->status == HEARSAY_NONE || party->host == NULL || strcmp(party->host, e->parties[host].name) != 0) {
             continue;
         }
+
         t.all++;
         t.staying += party->status != HEARSAY_LEFT;
         if (party->status != HEARSAY_LEFT || t.staying == 0) {
@@ -246,8 +247,10 @@ static void blame_own_settings(struct incidents *all, enum cause cause, enum fac
 void find_refusals(struct incidents *all)
 {
     const struct evidence *e = all->evidence;
+
     blame_own_settings(all, CAUSE_WRONG_LABEL, FACT_WRONG_LABEL);
     blame_own_settings(all, CAUSE_WRONG_KEY, FACT_WRONG_KEY);
+
     for (uint32_t host = 0, count = 0; host < e->party_count && count < REFUSED_HOSTS_MAX; host++) {
         bool is_refused = tally_of(e, host, FACTS(WRONG_KEY) | FACTS(WRONG_LABEL) | FACTS(OUTSIDE), ANY_TIME).facts > 0;
         uint32_t member = is_refused ? tenant_of(e, host) : NOBODY;

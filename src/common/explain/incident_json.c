@@ -28,6 +28,7 @@ static void read_sighting(struct evidence *e, uint32_t observer, const json_t *r
                         .count = (uint32_t)number_of(json_array_get(row, 4), UINT32_MAX),
                         .total = (uint32_t)number_of(json_array_get(row, 5), UINT32_MAX),
                         .text = text_of(json_array_get(row, 6))};
+
     if (fact.kind < FACT_ABSENCE && fact.first_ms <= fact.last_ms) {
         bool is_own = fact.kind == FACT_STARTED || fact.kind == FACT_PAUSED || fact.kind == FACT_STALLED;
         fact.subject = is_own ? observer : evidence_party(e, text_of(json_array_get(row, 1)));
@@ -117,6 +118,7 @@ void evidence_read(struct evidence *e, const char *member, const json_t *documen
     const json_t *problems = json_object_get(document, "problems"), *facts = json_object_get(document, "facts");
     const json_t *seen = json_object_get(facts, "seen"), *passive = json_object_get(document, "passive_hosts");
     uint32_t observer = evidence_party(e, member), writes = (uint32_t)number_of(json_object_get(facts, "writes"), UINT32_MAX);
+
     for (size_t i = 0; i < json_array_size(problems) && i < FACTS_MAX && observer != NOBODY; i++) {
         read_problem(e, observer, json_array_get(problems, i), number_of(json_object_get(document, "time_ms"), AGE_MAX_MS), written_ms);
     }
@@ -126,15 +128,18 @@ void evidence_read(struct evidence *e, const char *member, const json_t *documen
     for (size_t i = 0; i < json_array_size(passive) && i < FACTS_MAX; i++) {
         read_passive_host(e, observer, text_of(json_array_get(passive, i)));
     }
+
     if (json_is_object(json_object_get(document, "address_book"))) {
         read_address_book(e, observer, json_object_get(document, "address_book"), written_ms);
     }
+
     read_notes(e, observer, FACT_ORPHAN, json_object_get(document, "orphaned_scripts"), written_ms);
     read_notes(e, observer, FACT_WATCH_FAILED, json_object_get(document, "failed_watches"), written_ms);
     read_notes(e, observer, FACT_HANDLER_TIMEOUT, json_object_get(document, "timed_out_handlers"), written_ms);
     read_notes(e, observer, FACT_HANDLER_FAILED, json_object_get(document, "failed_handlers"), written_ms);
     read_refused_leavers(e, json_object_get(document, "refused_leavers"), written_ms);
     read_removals(e, observer, json_object_get(document, "removed"), written_ms);
+
     e->writes = writes > e->writes ? writes : e->writes;
 }
 
@@ -156,12 +161,14 @@ void incidents_json(const struct incidents *all, struct text *items)
                 json_item_str(&members, e->parties[p].name);
             }
         }
+
         incident_sentence(e, i, &sentence);
         incident_remedy(e, i, &remedy);
         json_item(items, FIELDS(field_str("cause", causes[i->cause].id), field_str("severity", severities[i->weight]),
                                 field_list("members", &members), field_str_if_any("site", incident_site(e, i)),
                                 field_int("since_ms", i->since_ms), field_bool("is_over", causes[i->cause].is_over),
                                 field_str("text", sentence.data), field_str("proof", i->proof.data), field_str("remedy", remedy.data)));
+
         text_deinit(&members);
         text_deinit(&sentence);
         text_deinit(&remedy);

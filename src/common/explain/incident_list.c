@@ -16,6 +16,7 @@ struct tally tally_of(const struct evidence *e, uint32_t party, uint64_t kinds, 
         if ((kinds >> f->kind & 1) == 0 || f->last_ms < from_ms) {
             continue;
         }
+
         t.first_ms = t.facts++ == 0 || f->first_ms < t.first_ms ? f->first_ms : t.first_ms;
         t.count += f->count;
         if (t.newest == NULL || f->last_ms > t.last_ms) {
@@ -171,6 +172,7 @@ static int index_of_explanation(const struct incidents *all, enum fact_kind kind
         const struct cause_row *row = &causes[all->at[i].cause];
         uint64_t kinds = row->anywhere;
         kinds |= subject != NOBODY && all->at[i].roles[subject] != ROLE_NONE ? row->absorbs : 0;
+
         if ((kinds >> kind & 1) != 0) {
             return (int)i;
         }
@@ -238,18 +240,21 @@ void incidents_select(struct incidents *all)
 {
     uint32_t party = all->evidence->focus;
     size_t kept = 0;
+
     for (size_t i = 0; i < all->count; i++) {
         struct incident one = all->at[i];
         if (party != NOBODY ? one.roles[party] == ROLE_NONE : causes[one.cause].is_over && !one.has_symptoms) {
             free_incident(&one);
             continue;
         }
+
         size_t place = kept++;
         for (; place > 0 && comes_before(&one, &all->at[place - 1]); place--) {
             all->at[place] = all->at[place - 1];
         }
         all->at[place] = one;
     }
+
     all->count = kept;
 }
 

@@ -57,12 +57,14 @@ static void collect(const struct incidents *all, uint64_t kinds, struct bad_path
         if ((kinds >> f->kind & 1) == 0 || !is_current(all, f)) {
             continue;
         }
+
         uint32_t other = e->parties[f->observer].status == HEARSAY_NONE ? f->subject : f->observer; /* doctor looks from outside */
         struct bad_path path = {{other < f->subject ? other : f->subject, other < f->subject ? f->subject : other}, f};
         for (size_t side = other == f->subject; side < 2 && f->kind == FACT_PINGS; side++) {
             paths->ends[path.ends[side]].lost += f->count;
             paths->ends[path.ends[side]].sent += f->total;
         }
+
         paths->at[paths->count++] = path;
     }
 }
@@ -72,12 +74,14 @@ static void count_ends(struct bad_paths *paths)
 {
     size_t kept = 0;
     qsort(paths->at, paths->count, sizeof *paths->at, by_ends);
+
     for (size_t i = 0; i < paths->count; i++) {
         struct bad_path path = paths->at[i];
         bool is_proven = path.fact->kind != FACT_PINGS || is_lossy(&paths->ends[path.ends[0]]) || is_lossy(&paths->ends[path.ends[1]]);
         if (!is_proven || (kept > 0 && memcmp(path.ends, paths->at[kept - 1].ends, sizeof path.ends) == 0)) {
             continue;
         }
+
         paths->at[kept++] = path;
         paths->selves += path.fact->observer == path.fact->subject;
         for (size_t side = path.ends[0] == path.ends[1]; side < 2; side++) {
@@ -85,6 +89,7 @@ static void count_ends(struct bad_paths *paths)
             paths->most = count > paths->most ? count : paths->most;
         }
     }
+
     paths->count = kept;
 }
 
@@ -117,12 +122,14 @@ static void prove(const struct evidence *e, struct incident *incident, const str
 {
     uint32_t first = incident_first(e, incident), listed = parties_listed(e);
     const struct end *end = &paths->ends[first];
+
     if (end->sent > 0) {
         incident_prove(incident, "%llu of %llu pings to or from %s got no answer.", (unsigned long long)end->lost,
                        (unsigned long long)end->sent, e->parties[first].shown);
     } else {
         incident_quote(e, incident, example);
     }
+
     if (2 * incident->member_count >= listed && are_all_from_outside(e, paths)) {
         incident_prove(incident,
                        "Only paths from this host were tested, so the fault may be its own. Run doctor on a member's host first.");
@@ -135,6 +142,7 @@ static void prove(const struct evidence *e, struct incident *incident, const str
     } else if (incident->member_count > 2 && 2 * incident->member_count >= listed) {
         incident_prove(incident, "The bad paths have no member in common, so look at the network.");
     }
+
     if (incident->cause == CAUSE_PACKET_LOSS && e->writes >= HEAVY_WRITES) {
         incident_prove(incident, "The store took %u writes in the last seconds, which may overload the link.", e->writes);
     }
@@ -145,8 +153,10 @@ void find_bad_paths(struct incidents *all, enum cause cause, uint64_t kinds)
     const struct evidence *e = all->evidence;
     struct bad_paths paths = {.at = must(calloc((size_t)e->fact_count + 1, sizeof *paths.at)),
                               .ends = must(calloc(e->party_count, sizeof *paths.ends))};
+
     collect(all, kinds, &paths);
     count_ends(&paths);
+
     bool is_everywhere = paths.selves > 2 && 2 * paths.selves > parties_listed(e); /* although all of doctor's paths share its host */
     struct incident *incident = paths.count > 0 ? incidents_open(all, cause) : NULL;
     for (const struct bad_path *path = paths.at; path < paths.at + paths.count; path++) {
@@ -159,9 +169,11 @@ void find_bad_paths(struct incidents *all, enum cause cause, uint64_t kinds)
             }
         }
     }
+
     if (incident != NULL) {
         prove(e, incident, &paths, paths.at[0].fact);
     }
+
     free(paths.at);
     free(paths.ends);
 }

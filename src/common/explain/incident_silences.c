@@ -98,10 +98,12 @@ static void blame_host(struct incidents *all, const struct silence *one, uint32_
     const struct evidence *e = all->evidence;
     enum cause cause = is_asker_alone(e, present) ? CAUSE_EITHER_SILENT : CAUSE_HOST_SILENT;
     struct incident *incident = incidents_blame(all, cause, one->party, one->began_ms);
+
     incident_prove(incident, "Pings got no answer, and connections timed out.");
     if (has_virtual_address(&e->parties[one->party])) {
         incident_prove(incident, "It is behind a hub, where a crashed process looks the same.");
     }
+
     if (cause == CAUSE_EITHER_SILENT) {
         incident_prove(incident, "%s reaches no other member either, so nothing shows that its own network works.",
                        e->parties[e->asker].shown);
@@ -131,6 +133,7 @@ static void judge_group(struct incidents *all, const struct silence *group, size
         proven += timeouts > (count == 1 ? 1 : 0);
         failed += e->parties[group[i].party].status == HEARSAY_FAILED;
     }
+
     if (count == 1 && proven == 1 && failed == 1) {
         blame_host(all, group, present);
     } else if (proven > 1) {
@@ -205,6 +208,7 @@ static size_t collect_false_verdicts(const struct incidents *all, struct fact *v
         if (!party_is_listed(&e->parties[p]) || tally_of(e, p, FACTS(STARTED), ANY_TIME).facts == 0 || party_is_absent(e, p)) {
             continue;
         }
+
         int64_t running_ms = tally_of(e, p, FACTS(STARTED) | FACTS(PAUSED) | FACTS(STARVED), ANY_TIME).last_ms + NEWS_MS / 4;
         EACH_FACT (f, e, p) {
             if (f->kind == FACT_FAILED && f->first_ms > running_ms && !incidents_cover(all, FACT_NO_PATH, f->observer, p)) {
@@ -212,6 +216,7 @@ static size_t collect_false_verdicts(const struct incidents *all, struct fact *v
             }
         }
     }
+
     qsort(verdicts, count, sizeof *verdicts, newest_first);
     return count;
 }
@@ -235,21 +240,26 @@ static void judge_healed_cut(struct incidents *all, const struct fact *verdicts,
     const struct evidence *e = all->evidence;
     uint8_t *sides = must(calloc(e->party_count, 1));
     uint32_t origin = verdicts[0].observer;
+
     for (size_t i = 0; i < count; i++) {
         origin = verdicts[i].observer == e->asker || verdicts[i].subject == e->asker ? e->asker : origin;
     }
+
     sides[origin] = SIDE_NEAR;
     uint32_t far = mark_opposite(verdicts, count, sides, SIDE_NEAR);
     uint32_t near = 1 + mark_opposite(verdicts, count, sides, SIDE_FAR);
     far += mark_opposite(verdicts, count, sides, SIDE_NEAR);
+
     enum side cut_off = near == 1 && far != 1 ? SIDE_NEAR : SIDE_FAR;
     bool is_one = (near == 1) != (far == 1);
     struct incident *incident = incidents_open(all, is_one ? CAUSE_WAS_SILENT : CAUSE_WAS_PARTITION);
+
     for (uint32_t p = 0; p < e->party_count; p++) {
         if (sides[p] == cut_off || (sides[p] != SIDE_UNKNOWN && !is_one)) {
             incident_add(incident, p, sides[p] == cut_off ? ROLE_MEMBER : ROLE_AFFECTED, began_ms);
         }
     }
+
     incident_prove(incident, "No process that was declared failed had ended or paused.");
     free(sides);
 }

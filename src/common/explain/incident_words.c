@@ -41,18 +41,21 @@ static void put_names(const struct evidence *e, const struct incident *incident,
 {
     const char *last = NULL;
     uint32_t named = 0;
+
     for (; named < incident->member_count && named < NAMED_MAX; named++) {
         const struct party *next = NULL;
         for (const struct party *p = e->parties; p < e->parties + e->party_count; p++) {
             bool is_due = incident->roles[p - e->parties] == ROLE_MEMBER && (last == NULL || strcmp(p->name, last) > 0);
             next = is_due && (next == NULL || strcmp(p->name, next->name) < 0) ? p : next;
         }
+
         if (next != NULL) {
             const char *separator = named + 1 == incident->member_count ? " and " : ", ";
             text_printf(out, "%s%s", named == 0 ? "" : separator, next->shown);
             last = next->name;
         }
     }
+
     if (named < incident->member_count) {
         text_printf(out, " and %u more", incident->member_count - named);
     }
@@ -125,6 +128,7 @@ static void put_health(const struct evidence *e, uint32_t member, struct text *o
     struct tally failed = tally_of(e, member, FACTS(FAILED), ANY_TIME);
     struct tally refuted = tally_of(e, member, FACTS(REFUTED), e->now_ms - REFUTED_SHOWN_MS);
     const struct fact *relayed = tally_of(e, member, FACTS(RELAYED), ANY_TIME).newest;
+
     if (relayed != NULL) {
         conclusion_add(out, "%s is alive, but answers %s only through relays.", name, e->parties[relayed->observer].shown);
     } else if (failed.facts > 0) {
@@ -145,13 +149,16 @@ static void put_incidents(const struct incidents *all, bool is_over, struct text
         if (causes[i->cause].is_over != is_over) {
             continue;
         }
+
         struct text sentence = {0}, remedy = {0};
         incident_sentence(all->evidence, i, &sentence);
         incident_remedy(all->evidence, i, &remedy);
+
         conclusion_add(out, "%s", sentence.data);
         conclusion_add(out, "%s", i->proof.data);
         conclusion_add(out, "%s", remedy.data);
         conclusion_add(out, "%s %s ago.", is_over ? "That was" : "This began", SPAN_WORDS(all->evidence->now_ms - i->since_ms));
+
         text_deinit(&sentence);
         text_deinit(&remedy);
     }
@@ -164,9 +171,11 @@ void incidents_conclusion(const struct incidents *all, const struct text *sympto
     if (!incidents_cover(all, FACT_ABSENCE, NOBODY, party)) {
         put_observation(e, party, out);
     }
+
     put_incidents(all, false, out);
     text_put(out, symptoms->data, symptoms->size);
     put_incidents(all, true, out);
+
     if (out->size == 0) {
         put_health(e, party, out);
     }

@@ -163,6 +163,7 @@ static void rule_past(struct incidents *all, uint32_t p)
     if (!party_is_listed(&e->parties[p]) || party_is_absent(e, p)) {
         return;
     }
+
     struct tally pause = tally_of(e, p, FACTS(PAUSED), ANY_TIME), starved = tally_of(e, p, FACTS(STARVED), ANY_TIME);
     struct tally restart = tally_of(e, p, FACTS(RESTARTED), ANY_TIME), move = tally_of(e, p, FACTS(MOVED), restart.last_ms - NEWS_MS);
     bool is_still_slow = incidents_cover(all, FACT_STARVED, NOBODY, p);
@@ -172,6 +173,7 @@ static void rule_past(struct incidents *all, uint32_t p)
         incident_prove(incidents_blame(all, CAUSE_WAS_FROZEN, p, pause.newest->first_ms), "Its own timers fired %s late.",
                        SPAN_WORDS(pause.last_ms - pause.newest->first_ms));
     }
+
     if (incidents_cover(all, FACT_RESTARTED, NOBODY, p)) {
         return;
     }

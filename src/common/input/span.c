@@ -16,12 +16,14 @@ static const char *read_decimal(const char *text, double *value)
     double place = 1;
     unsigned digits = 0;
     bool is_fraction = false;
+
     *value = 0;
     for (; (*text >= '0' && *text <= '9') || (*text == '.' && !is_fraction); text++) {
         if (*text == '.') {
             is_fraction = true;
             continue;
         }
+
         digits++;
         place = is_fraction ? place * 10 : place;
         *value = is_fraction ? *value + (*text - '0') / place : *value * 10 + (*text - '0');
@@ -37,6 +39,7 @@ static double read_unit(const char **text)
         double ms;
     } units[] = {{"ns", 1e-6}, {"us", 1e-3}, {"\u00b5s", 1e-3}, {"\u03bcs", 1e-3}, {"ms", 1},
                  {"s", 1e3},   {"m", 6e4},   {"h", 3.6e6},      {"d", 8.64e7}};
+
     size_t letters = strcspn(*text, "0123456789." BLANKS);
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
         if (strlen(units[i].word) == letters && memcmp(*text, units[i].word, letters) == 0) {
@@ -50,6 +53,7 @@ static double read_unit(const char **text)
 static bool read_sum(const char *text, enum span_bare bare, double most_ms, int64_t *ms)
 {
     double sum = 0, value;
+
     text += strspn(text, BLANKS);
     const char *begin = text;
     do {
@@ -58,15 +62,18 @@ static bool read_sum(const char *text, enum span_bare bare, double most_ms, int6
         if (text == NULL) {
             return false;
         }
+
         text += strspn(text, BLANKS);
         bool is_bare = is_first && *text == '\0';
         double unit = is_bare ? (double)bare : read_unit(&text);
         if (unit == 0 && !(is_bare && value == 0)) {
             return false;
         }
+
         sum += value * unit;
         text += strspn(text, BLANKS);
     } while (*text != '\0');
+
     if (!(sum <= most_ms)) {
         return false;
     }

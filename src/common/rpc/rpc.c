@@ -35,6 +35,7 @@ static enum rpc_result send_all(const struct rpc *r, const uint8_t *data, size_t
         if (sent <= 0) {
             return sent < 0 && errno == EAGAIN ? RPC_DEAF : RPC_CUT;
         }
+
         data += sent;
         size -= (size_t)sent;
     }
@@ -61,12 +62,14 @@ static enum rpc_result put(struct rpc *r, struct hearsay_bytes bytes)
         result = flush(r);
         return result == RPC_DONE ? send_all(r, bytes.data, bytes.size) : result;
     }
+
     if (r->waiting == NULL && (r->waiting = malloc(CORK_BYTES)) == NULL) {
         return RPC_NO_MEMORY;
     }
     if (r->waiting_size + bytes.size > CORK_BYTES) {
         result = flush(r);
     }
+
     bytes_copy(r->waiting + r->waiting_size, bytes.data, bytes.size);
     r->waiting_size += bytes.size;
     return result;
@@ -88,6 +91,7 @@ static enum rpc_result receive(struct rpc *r, int wait_ms)
     if (ready == 0) {
         return RPC_SILENT;
     }
+
     if (r->capacity - r->size < 4096) {
         size_t capacity = r->capacity < 8192 ? 16384 : r->capacity * 2;
         uint8_t *data = realloc(r->data, capacity);
@@ -97,6 +101,7 @@ static enum rpc_result receive(struct rpc *r, int wait_ms)
         r->data = data;
         r->capacity = capacity;
     }
+
     ssize_t got = ready < 0 ? ready : recv(r->fd, r->data + r->size, r->capacity - r->size, 0);
     if (got < 0 && errno == EINTR) {
         return RPC_DONE;
@@ -113,9 +118,11 @@ enum rpc_result rpc_next(struct rpc *r, int wait_ms, struct hearsay_bytes *objec
         r->scanned = 0;
         r->is_used = false;
     }
+
     if (r->scanned == 0) {
         msgpack_scan_init_limited(&r->scan, OBJECT_MAX);
     }
+
     for (;;) {
         enum msgpack_scanned scanned = msgpack_scan_on(&r->scan, bytes_of(r->data, r->size), &r->scanned);
         if (scanned != MSGPACK_SCAN_MORE) {
@@ -123,6 +130,7 @@ enum rpc_result rpc_next(struct rpc *r, int wait_ms, struct hearsay_bytes *objec
             *object = bytes_of(r->data, r->scanned);
             return scanned == MSGPACK_SCAN_DONE ? RPC_DONE : RPC_GARBLED;
         }
+
         enum rpc_result result = flush(r);
         result = result == RPC_DONE ? receive(r, wait_ms) : result;
         if (result != RPC_DONE) {
