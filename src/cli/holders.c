@@ -33,8 +33,9 @@ static bool is_in_state(const struct holder *node, const char *state)
 /* A lost answer changes nothing, and neither does a crash after the install. */
 static bool stays_valid(const struct holder *before, const struct holder *now)
 {
-    if (before == NULL || is_in_state(before, "silent") || is_in_state(before, "failed") || is_in_state(before, "skipped") ||
-        is_in_state(before, "left")) {
+    bool has_answered = before != NULL && !is_in_state(before, "silent") && !is_in_state(before, "failed") &&
+                        !is_in_state(before, "skipped") && !is_in_state(before, "left");
+    if (!has_answered) {
         return false;
     }
     return is_in_state(now, "failed") || is_in_state(now, "left") ? is_in_state(before, "kept") : !is_in_state(now, "skipped");
@@ -70,10 +71,11 @@ struct holders *holders_read(struct hearsay_bytes answer, const struct holders *
 {
     struct reader r = reader_of(answer), members = FIELD_MISSING, answers = members, left = members;
     struct holders *report = must(calloc(1, sizeof *report));
-    if (!FIELDS_READ(&r, INTO_PLAIN("Item", report->item), INTO_PLAIN("Name", report->name), INTO_PLAIN("From", report->origin),
-                     INTO("Size", &report->size), INTO("AtMs", &report->began_ms), INTO("Members", &members), INTO("Answers", &answers),
-                     INTO("Withdrawal", &report->is_withdrawal), INTO("Joining", &report->is_joining), INTO("Left", &left)) ||
-        report->item[0] == '\0') {
+    bool is_read =
+        FIELDS_READ(&r, INTO_PLAIN("Item", report->item), INTO_PLAIN("Name", report->name), INTO_PLAIN("From", report->origin),
+                    INTO("Size", &report->size), INTO("AtMs", &report->began_ms), INTO("Members", &members), INTO("Answers", &answers),
+                    INTO("Withdrawal", &report->is_withdrawal), INTO("Joining", &report->is_joining), INTO("Left", &left));
+    if (!is_read || report->item[0] == '\0') {
         free(report);
         return NULL;
     }

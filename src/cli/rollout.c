@@ -50,10 +50,15 @@ static struct holders *ask_members(struct rollout *r, struct holders *earlier)
 {
     struct hearsay_bytes answer;
     struct holders *report = NULL;
-    if (client_ask_fields(r->client, "spread", FIELDS(field_str("Name", r->id), field_bool("Items", true))) &&
-        client_next(r->client, &answer, false) && (report = holders_read(answer, earlier)) == NULL) {
-        command_fail("the agent sent an invalid answer");
+    bool is_answered = client_ask_fields(r->client, "spread", FIELDS(field_str("Name", r->id), field_bool("Items", true))) &&
+                       client_next(r->client, &answer, false);
+    if (is_answered) {
+        report = holders_read(answer, earlier);
+        if (report == NULL) {
+            command_fail("the agent sent an invalid answer");
+        }
     }
+
     holders_free(earlier);
     return report;
 }
@@ -109,14 +114,16 @@ static int follow(struct rollout *r)
     for (unsigned pause = PAUSE_FIRST_US;; pause = pause * 3 / 2 < PAUSE_MAX_US ? pause * 3 / 2 : PAUSE_MAX_US) {
         char what[80];
         usleep(pause);
-        if ((report = ask_members(r, report)) == NULL) {
+        report = ask_members(r, report);
+        if (report == NULL) {
             return EXIT_FAILED;
         }
 
         struct holders_tally t = holders_count(report);
         progress_at = t.bytes != last.bytes || t.busy != last.busy ? clock_now_us() : progress_at;
         bool is_confirmed = t.unsupported == 0 || t.unsupported == last.unsupported; /* one answer may be lost */
-        if ((t.busy == 0 && is_confirmed && !report->is_joining) || clock_now_us() - progress_at > r->timeout_ms * 1000) {
+        bool is_over = t.busy == 0 && is_confirmed && !report->is_joining;
+        if (is_over || clock_now_us() - progress_at > r->timeout_ms * 1000) {
             return conclude(r, report);
         }
 

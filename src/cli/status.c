@@ -163,7 +163,8 @@ static json_t *shorten(const json_t *statements)
             count = &problems;
         }
 
-        if (++*count <= ROWS_SHOWN || is_whole) {
+        (*count)++;
+        if (*count <= ROWS_SHOWN || is_whole) {
             json_array_append(shown, one);
         }
     }

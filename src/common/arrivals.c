@@ -57,8 +57,8 @@ static bool is_from_self(const struct arrival_path *path, uint16_t own_port)
 bool arrivals_note_visitor(struct own_address *own, struct hearsay_node *node, const struct arrival_path *path, uint32_t stream,
                            struct hearsay_bytes bytes)
 {
-    if (path->way != BY_ACCEPTED_STREAM || !own_address_awaits_visitor(own, &path->local) || is_from_self(path, 0) ||
-        arrivals_has_company(node) || !hearsay_completes_join(node, stream, bytes)) {
+    bool may_be_visitor = path->way == BY_ACCEPTED_STREAM && own_address_awaits_visitor(own, &path->local) && !is_from_self(path, 0);
+    if (!may_be_visitor || arrivals_has_company(node) || !hearsay_completes_join(node, stream, bytes)) {
         return false;
     }
 

@@ -155,8 +155,8 @@ bool host_is_floating(const struct host_addresses *host, const struct host_scope
     }
 
     for (const struct host_address *other = host->at; other < host->at + host->count; other++) {
-        if (other->subnet_bits < 32 && is_same_card(other, candidate) && host_address_is_routable(&other->address) &&
-            host_scope_contains(scope, other)) {
+        bool is_main_address = other->subnet_bits < 32 && is_same_card(other, candidate) && host_address_is_routable(&other->address);
+        if (is_main_address && host_scope_contains(scope, other)) {
             return true;
         }
     }
@@ -218,8 +218,8 @@ static unsigned rank_in_scope(const struct host_address *candidate, const void *
     const struct scope_on_host *where = wish;
     const struct host_scope *scope = where->scope;
     const struct hearsay_address *address = &candidate->address;
-    if (!host_scope_contains(scope, candidate) || (address->size == 16 && is_link_local(address)) ||
-        host_is_floating(where->host, scope, candidate)) {
+    bool is_eligible = host_scope_contains(scope, candidate) && !(address->size == 16 && is_link_local(address));
+    if (!is_eligible || host_is_floating(where->host, scope, candidate)) {
         return 0;
     }
     if (scope->network.address.size == 0) {

@@ -182,9 +182,14 @@ static void tidy_path(struct call *call)
     char *path = call->request->path, *to = path;
     struct hearsay_bytes after = {NULL, 0};
     struct hearsay_entry entry;
-    if ((strstr(path, "//") == NULL && strstr(path, "/./") == NULL && strstr(path, "/../") == NULL) ||
-        (strncmp(path, "/v1/kv/", 7) == 0 && access_may_read(call, path + 7) &&
-         hearsay_next_entry(call->agent->node, bytes_of_string(path + 7), &after, &entry))) {
+    bool is_tidy = strstr(path, "//") == NULL && strstr(path, "/./") == NULL && strstr(path, "/../") == NULL;
+    if (is_tidy) {
+        return;
+    }
+
+    bool names_stored_keys = strncmp(path, "/v1/kv/", 7) == 0 && access_may_read(call, path + 7) &&
+                             hearsay_next_entry(call->agent->node, bytes_of_string(path + 7), &after, &entry);
+    if (names_stored_keys) {
         return;
     }
 

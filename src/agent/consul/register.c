@@ -245,12 +245,14 @@ void register_health(struct call *call)
     int worst = -1;
 
     for (const struct own *own = call->agent->registry->first; own != NULL; own = own->next) {
-        if (strcmp(is_by_id ? own->d.id : own->d.name, call->name) == 0 && (int)registry_state(own) > worst) {
+        bool is_named = strcmp(is_by_id ? own->d.id : own->d.name, call->name) == 0;
+        if (is_named && (int)registry_state(own) > worst) {
             worst = (int)registry_state(own);
         }
     }
 
-    if ((format != NULL && strcmp(format, "text") == 0) || strncmp(call->request->accept, "text/plain", 10) == 0) {
+    bool wants_text = (format != NULL && strcmp(format, "text") == 0) || strncmp(call->request->accept, "text/plain", 10) == 0;
+    if (wants_text) {
         text_puts(&call->body, worst < 0 ? "no such service" : hearsay_service_state_text((enum hearsay_service_state)worst));
         call->answer->type = WEB_TEXT;
         call_give(call);

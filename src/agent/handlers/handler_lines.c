@@ -12,7 +12,8 @@
 /* "judge" or "judge:NAME" before the equals sign. */
 static bool parse_judge(struct handler *r, const char *line, size_t size)
 {
-    if (size < 5 || memcmp(line, "judge", 5) != 0 || (size > 5 && line[5] != ':')) {
+    bool is_judge = size >= 5 && memcmp(line, "judge", 5) == 0 && (size == 5 || line[5] == ':');
+    if (!is_judge) {
         return false;
     }
     r->is_judge = true;
@@ -66,7 +67,8 @@ static struct handler *parse(struct handlers *h, const char *line, char *error, 
 
     size_t length = equals == NULL ? 0 : (size_t)(equals - line);
     snprintf(r->selectors, sizeof r->selectors, "%.*s%s", (int)length, line, length == 0 ? "*" : "");
-    if ((parse_judge(r, line, length) || parse_selectors(r, line, length)) && r->script[0] != '\0') {
+    bool is_filter_valid = parse_judge(r, line, length) || parse_selectors(r, line, length);
+    if (is_filter_valid && r->script[0] != '\0') {
         return r;
     }
 
@@ -114,7 +116,9 @@ static struct handler **find_predecessor(struct handler **at, const struct handl
         const struct errand *e = (*at)->oldest != NULL ? (*at)->oldest->errand : (*at)->errand;
         bool is_same_filter =
             (*at)->script - (*at)->line == r->script - r->line && memcmp((*at)->line, r->line, (size_t)(r->script - r->line)) == 0;
-        if (e != NULL && (is_same_filter || (!is_strict && !(*at)->is_judge && filter_wants(&r->filter, e->event, e->name)))) {
+        bool is_predecessor =
+            e != NULL && (is_same_filter || (!is_strict && !(*at)->is_judge && filter_wants(&r->filter, e->event, e->name)));
+        if (is_predecessor) {
             break;
         }
     }

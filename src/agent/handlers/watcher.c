@@ -116,11 +116,13 @@ uint64_t watcher_list_failures(const struct handlers *h, struct text *items)
 {
     uint64_t digest = 0;
     unsigned count = 0;
+
     for (const struct handler *r = h == NULL ? NULL : h->first; r != NULL; r = r->next) {
         bool is_problem = r->failing[0] != '\0'; /* that says it already */
         for (const struct watcher *w = r->watchers; w != NULL && !is_problem; w = w->next) {
             digest += w->failed_at;
-            if (w->failed_at != 0 && items != NULL && count++ < FAILURES_LISTED) {
+            if (w->failed_at != 0 && items != NULL && count < FAILURES_LISTED) {
+                count++;
                 put_failure(h, w, items);
             }
         }

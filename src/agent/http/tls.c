@@ -135,7 +135,12 @@ struct tls_pair *tls_serve(struct tls_pair *pair, gnutls_session_t session)
 
 void tls_release(struct tls_pair *pair)
 {
-    if (pair == NULL || --pair->holders > 0) {
+    if (pair == NULL) {
+        return;
+    }
+
+    pair->holders--;
+    if (pair->holders > 0) {
         return;
     }
 

@@ -77,7 +77,9 @@ static bool find_member_elsewhere(const struct agent *agent, struct hearsay_memb
 
         bool is_about_self = p->about[0] == '\0';
         for (size_t position = 0; hearsay_next_member(agent->node, &position, member);) {
-            if (!member->is_self && member->status == HEARSAY_ALIVE && (is_about_self || strcmp(member->name, p->about) == 0)) {
+            bool is_concerned =
+                !member->is_self && member->status == HEARSAY_ALIVE && (is_about_self || strcmp(member->name, p->about) == 0);
+            if (is_concerned) {
                 *source = machine_source_for(&member->address);
                 if (host_address_is_routable(source) && !address_same_host(source, present)) {
                     return true;

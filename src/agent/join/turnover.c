@@ -40,7 +40,12 @@ static void retire_former_names(void *part)
     if (hearsay_get_state(agent->node) == HEARSAY_STATE_MEMBER) {
         turnover->looks_left--;
         for (size_t i = count; i-- > 0;) {
-            if (strcmp(names->at[i], agent->name) != 0 && (retire(agent, names->at[i]) || turnover->looks_left == 0)) {
+            if (strcmp(names->at[i], agent->name) == 0) {
+                continue;
+            }
+
+            bool is_retired = retire(agent, names->at[i]);
+            if (is_retired || turnover->looks_left == 0) {
                 used_names_remove(names, i);
             }
         }

@@ -103,7 +103,8 @@ static void on_reloaded(void *part)
     struct rekey *r = part;
     char **given = &r->agent->config->encrypt_key, error[200];
     const char *fresh = r->agent->reloaded->encrypt_key;
-    if (*given == NULL || fresh == NULL || strcmp(*given, fresh) == 0 || !secret_parse_key(fresh, "", &r->key, error, sizeof error)) {
+    bool has_changed = *given != NULL && fresh != NULL && strcmp(*given, fresh) != 0;
+    if (!has_changed || !secret_parse_key(fresh, "", &r->key, error, sizeof error)) {
         return;
     }
 

@@ -169,14 +169,16 @@ static bool step_to_mark(const struct agent *agent, struct listing *rows, struct
     struct catalog_cursor *c = rows->cursor;
     const char *name = listing_take(rows, NULL);
     if (rows->is_of_registry) {
-        return (row->own = registry_find(agent->registry, name)) != NULL;
+        row->own = registry_find(agent->registry, name);
+        return row->own != NULL;
     }
 
     bool is_row = (c == NULL || c->walk.kind >= WALK_MEMBERS) && hearsay_find_member(agent->node, name, &row->member);
     row->service = (struct hearsay_service){.node = name, .node_status = is_row ? row->member.status : HEARSAY_NONE};
     is_row = is_row && (c == NULL || c->walk.selects(agent, rows->context.data, &row->service));
 
-    if (c != NULL && (c->walk.kind < WALK_MEMBERS || (c->walk.kind == WALK_BOTH && is_row))) {
+    bool has_instances = c != NULL && (c->walk.kind < WALK_MEMBERS || (c->walk.kind == WALK_BOTH && is_row));
+    if (has_instances) {
         c->node = name;
         c->id.size = 0;
     }

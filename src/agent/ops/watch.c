@@ -93,10 +93,12 @@ bool ops_has_changed(const struct agent *agent, struct hearsay_bytes key, bool i
 {
     struct hearsay_entry entry;
     enum hearsay_change found;
+    bool is_irrelevant;
     do {
         found = hearsay_next_change(agent->node, key, &after, &entry);
-    } while (found == HEARSAY_CHANGE_FOUND &&
-             (is_prefix ? hides_services && bytes_begin_with(entry.key, HEARSAY_SERVICE_PREFIX) : entry.key.size != key.size));
+        is_irrelevant = found == HEARSAY_CHANGE_FOUND &&
+                        (is_prefix ? hides_services && bytes_begin_with(entry.key, HEARSAY_SERVICE_PREFIX) : entry.key.size != key.size);
+    } while (is_irrelevant);
     return found != HEARSAY_CHANGE_NONE;
 }
 

@@ -28,7 +28,8 @@ static struct cached *add_entry(struct agent *agent, const struct cache_kind *ki
     unsigned count = 0;
     for (struct cached **link = &agent->cache; *link != NULL; link = &(*link)->next) {
         count += (*link)->kind == kind;
-        if ((*link)->kind == kind && !(*link)->is_asking && (oldest == NULL || (*link)->answered_us < (*oldest)->answered_us)) {
+        bool may_go = (*link)->kind == kind && !(*link)->is_asking;
+        if (may_go && (oldest == NULL || (*link)->answered_us < (*oldest)->answered_us)) {
             oldest = link;
         }
     }
@@ -51,7 +52,8 @@ void *cache_get(struct agent *agent, const struct cache_kind *kind, struct hears
 {
     struct cached *entry = cache_find(agent, kind, key);
     entry = entry != NULL ? entry : add_entry(agent, kind, key);
-    if (entry != NULL && !entry->is_asking && (entry->error != HEARSAY_OK || cache_age_ms(agent, entry) >= max_age_ms)) {
+    bool is_due = entry != NULL && !entry->is_asking && (entry->error != HEARSAY_OK || cache_age_ms(agent, entry) >= max_age_ms);
+    if (is_due) {
         entry->is_asking = true;
         entry->asked_us = hearsay_uv_now(agent->uv);
         entry->rounds++;

@@ -139,7 +139,8 @@ static void take_page(const struct agent *agent, struct fetch *f, const char *fr
         end_source(f, s, "documents are limited to 1 MiB each and 64 MiB together");
     } else {
         text_put(&s->content, bytes.data, bytes.size);
-        if (++s->page >= pages) {
+        s->page++;
+        if (s->page >= pages) {
             end_source(f, s, NULL);
         }
     }
@@ -151,8 +152,13 @@ static void give_up_on_silent(struct agent *agent, struct fetch *f)
     struct hearsay_member m;
     f->tries++;
     for (struct source *s = f->sources; s < f->sources + f->count; s++) {
-        if (owes_page(f, s) && (f->tries == PAGE_TRIES || !hearsay_find_member(agent->node, s->name, &m) || !poll_is_living(&m) ||
-                                (m.abilities == 0 && f->page == 0))) {
+        if (!owes_page(f, s)) {
+            continue;
+        }
+
+        bool is_hopeless = f->tries == PAGE_TRIES || !hearsay_find_member(agent->node, s->name, &m) || !poll_is_living(&m) ||
+                           (m.abilities == 0 && f->page == 0);
+        if (is_hopeless) {
             f->owing--;
             end_source(f, s, "it does not answer");
         }

@@ -73,7 +73,8 @@ static const char *find_late(const struct config *c)
 /* Another card may have an address in the network of --bind. The line then names the card that lacks one. */
 static void log_wait(const struct config *c, const char *late)
 {
-    if (late == c->bind && c->interface != NULL && lacks_network(late, c->interface) && !lacks_network(late, NULL)) {
+    bool is_on_other_card = late == c->bind && c->interface != NULL && lacks_network(late, c->interface) && !lacks_network(late, NULL);
+    if (is_on_other_card) {
         log_put(LOG_WARN, "agent: interface \"%s\" has no address in %s yet, but another one has; waiting for up to %d s", c->interface,
                 late, WAIT_S);
     } else {

@@ -33,8 +33,8 @@ void late_answer_begin(const struct agent *agent, const struct handlers *handler
     char output[SCRIPT_OUTPUT_BYTES];
     struct return_path path;
     const struct handler *r = handler_of_session(handlers, agent->asking_session);
-    if (r == NULL || !r->errand->is_query || script_read_output(r->running, output).size > 0 ||
-        !views_return_path(agent->node, r->errand->query, &path) || address_is_virtual(&path.asker)) {
+    bool owes_answer = r != NULL && r->errand->is_query && script_read_output(r->running, output).size == 0;
+    if (!owes_answer || !views_return_path(agent->node, r->errand->query, &path) || address_is_virtual(&path.asker)) {
         return;
     }
 

@@ -66,9 +66,11 @@ static void write_items(struct agent *agent, struct listing *rows, struct text *
     struct hearsay_item item;
     struct hearsay_item_details d;
     size_t position;
+
     for (const char *id; (id = listing_next(rows, out, &position)) != NULL;) {
         bool is_in_place = hearsay_uv_next_item(agent->uv, &position, &item) && strcmp(item.id, id) == 0;
-        if ((is_in_place || ops_find_item(agent, bytes_of_string(id), &item)) && hearsay_uv_item_details(agent->uv, id, &d)) {
+        bool is_found = is_in_place || ops_find_item(agent, bytes_of_string(id), &item);
+        if (is_found && hearsay_uv_item_details(agent->uv, id, &d)) {
             bool is_kept = item.state == HEARSAY_ITEM_IS_KEPT;
             listing_put(rows, out,
                         FIELDS(field_str("Item", item.id), field_str("Name", item.name), field_str("From", item.from),
@@ -133,10 +135,16 @@ bool item_requests_spread(struct session *session, uint64_t seq, struct hearsay_
     struct agent *agent = session->agent;
     struct hearsay_item item;
     struct hearsay_hearing event;
-    if (!ops_find_item(agent, name, &item) ||
-        (hearing_find(agent->node, name, 0, &event) && agent_unix_ms(agent) - agent_ago_ms(agent, event.at_us) > item.sent_ms)) {
+    if (!ops_find_item(agent, name, &item)) {
         return false;
     }
+
+    bool has_newer_event =
+        hearing_find(agent->node, name, 0, &event) && agent_unix_ms(agent) - agent_ago_ms(agent, event.at_us) > item.sent_ms;
+    if (has_newer_event) {
+        return false;
+    }
+
     ops_poll_item(bytes_of_string(item.id), false, session_op(session, seq, answer_poll));
     return true;
 }

@@ -55,7 +55,10 @@ static hearsay_err walk(struct agent *agent, struct leftovers *l, const char *on
         size_t count = 0;
         do {
             after = text_set(cursor, entry.key); /* a delete may move the entry */
-            if (deletes && (err = hearsay_uv_delete(agent->uv, after, 1, NULL)) == HEARSAY_OK) {
+            if (deletes) {
+                err = hearsay_uv_delete(agent->uv, after, 1, NULL);
+            }
+            if (deletes && err == HEARSAY_OK) {
                 count++;
                 (void)hearsay_services_update(agent->catalog); /* costs more than the delete, so the slice must see it */
             }

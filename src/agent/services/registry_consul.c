@@ -11,7 +11,8 @@ static void raise_span(json_t *check, const char *key, int64_t least_s)
 {
     const json_t *value = json_object_get(check, key);
     int64_t ms;
-    if ((definition_span(value, &ms) || json_is_number(value)) && ms >= 0 && ms < least_s * 1000) {
+    bool is_span = definition_span(value, &ms) || json_is_number(value);
+    if (is_span && ms >= 0 && ms < least_s * 1000) {
         json_object_set_new(check, key, json_sprintf("%ds", (int)least_s));
     }
 }

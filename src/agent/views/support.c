@@ -59,7 +59,8 @@ static void put_setting(struct text *out, const struct config *config, const str
     enum config_kind kind = field->kind;
     bool is_text = (kind == CONFIG_TEXT || kind == CONFIG_SECRET) && *(char *const *)value != NULL;
     bool is_number = (kind == CONFIG_SWITCH || kind == CONFIG_COUNT || kind == CONFIG_SPAN) && *(const int64_t *)value >= 0;
-    if (field->key == NULL || !(is_text || is_number || kind == CONFIG_WORDS || kind == CONFIG_SERVICES)) {
+    bool is_shown = is_text || is_number || kind == CONFIG_WORDS || kind == CONFIG_SERVICES;
+    if (field->key == NULL || !is_shown) {
         return;
     }
 

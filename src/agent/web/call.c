@@ -77,7 +77,8 @@ void call_number(struct call *call, const char *name, uint64_t least, uint64_t m
     if (value != NULL) {
         size_t digits = strspn(value, "0123456789");
         *number = strtoull(value, NULL, 10);
-        if (digits == 0 || value[digits] != '\0' || *number == UINT64_MAX || *number < least || *number > most) {
+        bool is_number = digits > 0 && value[digits] == '\0' && *number != UINT64_MAX;
+        if (!is_number || *number < least || *number > most) {
             call->fault = fault;
         }
     }

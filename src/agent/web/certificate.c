@@ -54,7 +54,8 @@ static void on_file_changed(uv_fs_poll_t *watch, int status, const uv_stat_t *be
 {
     struct certificate *c = watch->data;
     (void)before;
-    if (status == 0 && (now->st_mtim.tv_sec != c->mtime.tv_sec || now->st_mtim.tv_nsec != c->mtime.tv_nsec)) {
+    bool has_changed = status == 0 && (now->st_mtim.tv_sec != c->mtime.tv_sec || now->st_mtim.tv_nsec != c->mtime.tv_nsec);
+    if (has_changed) {
         problem_begin(&not_loaded, c->path, "%s has changed, but the old certificate is still served.", c->path);
     }
 }

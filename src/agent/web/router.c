@@ -17,7 +17,8 @@ static const struct route *find_route(struct call *call, const struct route **ot
         }
 
         size_t size = strlen(route->path);
-        if (strncmp(path, route->path, size) != 0 || (route->path[size - 1] != '/' && path[size] != '\0')) {
+        bool matches = strncmp(path, route->path, size) == 0 && (route->path[size - 1] == '/' || path[size] == '\0');
+        if (!matches) {
             continue;
         }
         if (*other != NULL && strcmp((*other)->path, route->path) != 0) {

@@ -77,7 +77,8 @@ static long read_hex(const char *text, uint8_t *room)
             continue;
         }
 
-        if (value < 0 && high < 0 && (is_blank(*text) || *text == ',' || (*text == ':' && !has_prefix))) {
+        bool is_separator = value < 0 && high < 0 && (is_blank(*text) || *text == ',' || (*text == ':' && !has_prefix));
+        if (is_separator) {
             continue;
         }
         if (value < 0) {
@@ -177,7 +178,8 @@ static size_t read_groups(const struct offset *o, size_t most, uint8_t *room)
 
     while (count < most) {
         size_t length = strspn(text, "0123456789abcdefABCDEF"), first = count;
-        if (length == 0 || length % 2 != 0 || length > 32 || !(is_blank(text[length]) || text[length] == '\0')) {
+        bool is_group = length > 0 && length % 2 == 0 && length <= 32 && (is_blank(text[length]) || text[length] == '\0');
+        if (!is_group) {
             break;
         }
 
@@ -195,7 +197,8 @@ static size_t read_groups(const struct offset *o, size_t most, uint8_t *room)
         for (; is_blank(*text); text++) {
             gap++;
         }
-        if (gap == 0 || gap > 2 || (gap == 2 && count != 8)) {
+        bool ends_groups = gap == 0 || gap > 2 || (gap == 2 && count != 8);
+        if (ends_groups) {
             break;
         }
     }
@@ -244,7 +247,8 @@ static bool take_line(struct dump *d, const char *text)
         text++;
     }
 
-    if (*text == '\0' || *text == '#' || (*text == '*' && d->is_open)) {
+    bool is_filler = *text == '\0' || *text == '#' || (*text == '*' && d->is_open);
+    if (is_filler) {
         if (d->is_wrapped) {
             finish(d);
         }

@@ -70,7 +70,8 @@ static void take_ip(struct frame_sink *sink, struct hearsay_bytes in, struct fra
 {
     uint8_t version = in.size > 0 ? in.data[0] >> 4 : 0;
     size_t header = version == 4 ? (in.data[0] & 15) * 4u : 40;
-    if ((version != 4 && version != 6) || in.size < header || header < 20) {
+    bool is_ip = version == 4 || version == 6;
+    if (!is_ip || in.size < header || header < 20) {
         sink->skipped.others++;
         return;
     }

@@ -67,7 +67,8 @@ static struct hearsay_bytes take_label(struct sealed_frames *frames, struct hear
     }
 
     struct hearsay_bytes rest = skip_bytes(data, 2U + data.data[1]);
-    if (rest.size == 0 || (rest.size > 1 && rest.data[0] == MESSAGE_ENCRYPT && rest.data[1] == 0)) {
+    bool begins_stream = rest.size == 0 || (rest.size > 1 && rest.data[0] == MESSAGE_ENCRYPT && rest.data[1] == 0);
+    if (begins_stream) {
         text_set(&frames->label, bytes_of(data.data + 2, data.data[1]));
     }
     return rest;

@@ -40,8 +40,10 @@ static bool read_count(const json_t *request, const char *key, uint32_t least, u
 static bool read_setting(const json_t *request, struct spread_setting *setting, char *error, size_t size)
 {
     *setting = (struct spread_setting){.seed = 1, .rounds_max = ROUNDS_MAX, .has_load = true};
-    if (!read_mode(request, &setting->mode, error, size) || !read_count(request, "nodes", 2, NODES_MAX, &setting->nodes, error, size) ||
-        !read_count(request, "fanout", 1, FANOUT_MAX, &setting->fanout, error, size)) {
+    bool is_read = read_mode(request, &setting->mode, error, size) &&
+                   read_count(request, "nodes", 2, NODES_MAX, &setting->nodes, error, size) &&
+                   read_count(request, "fanout", 1, FANOUT_MAX, &setting->fanout, error, size);
+    if (!is_read) {
         return false;
     }
     setting->trials = spread_model_default_trials(setting->nodes);

@@ -89,8 +89,8 @@ void evidence_place(struct evidence *e, uint32_t party, const char *address, str
 void evidence_add(struct evidence *e, struct fact fact)
 {
     bool is_common = fact.kind == FACT_ABSENCE || (fact.kind >= FACT_TIMED_OUT && fact.kind <= FACT_REFUTED); /* all members repeat these */
-    if (fact.kind == FACT_OTHER || fact.observer == NOBODY || fact.subject == NOBODY ||
-        e->fact_count >= (is_common ? EVIDENCE_FACTS_MAX / 2 : EVIDENCE_FACTS_MAX)) {
+    bool is_usable = fact.kind != FACT_OTHER && fact.observer != NOBODY && fact.subject != NOBODY;
+    if (!is_usable || e->fact_count >= (is_common ? EVIDENCE_FACTS_MAX / 2 : EVIDENCE_FACTS_MAX)) {
         return;
     }
 

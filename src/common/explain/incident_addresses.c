@@ -180,8 +180,13 @@ static const struct fact *find_refusal_of_member(const struct evidence *e, enum 
     int64_t gone_ms = party_silent_since(e, member);
     uint32_t tried = 0;
     EACH_FACT (f, e, host) {
-        if (f->kind == kind && !is_passive(e, host, f->observer) && !is_new_at_address(e, f->observer, gone_ms) && tried++ < REFUSERS_MAX &&
-            !refuses_strangers(e, f->observer, kind)) {
+        bool is_candidate = f->kind == kind && !is_passive(e, host, f->observer) && !is_new_at_address(e, f->observer, gone_ms);
+        if (!is_candidate) {
+            continue;
+        }
+
+        tried++;
+        if (tried <= REFUSERS_MAX && !refuses_strangers(e, f->observer, kind)) {
             return f;
         }
     }
@@ -237,7 +242,9 @@ static void blame_own_settings(struct incidents *all, enum cause cause, enum fac
     const struct evidence *e = all->evidence;
     struct tally unjoined = tally_of(e, e->asker, FACTS(UNJOINED), ANY_TIME);
     for (uint32_t i = 0, hosts = 0; i < e->fact_count && unjoined.facts > 0; i++) {
-        if (e->facts[i].kind == kind && e->facts[i].observer == e->asker && ++hosts == 2) {
+        bool is_own_refusal = e->facts[i].kind == kind && e->facts[i].observer == e->asker;
+        hosts += is_own_refusal;
+        if (is_own_refusal && hosts == 2) {
             incident_quote(e, incidents_blame(all, cause, e->asker, unjoined.first_ms), &e->facts[i]);
         }
     }

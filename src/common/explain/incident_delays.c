@@ -65,7 +65,8 @@ void rule_seen_stalls(struct incidents *all, uint32_t p)
     struct tally mute = tally_of(e, p, FACTS(MUTE), from_ms);
     bool has_other_fault = tally_of(e, p, FACTS(REFUSED) | FACTS(RESTARTED), from_ms - LATELY_MS).facts > 0 ||
                            STALLS * tally_of(e, p, FACTS(TIMED_OUT), from_ms).count >= mute.count;
-    if (mute.count >= STALLS && !has_other_fault && (party_is_listed(&e->parties[p]) || e->parties[p].status == HEARSAY_FAILED)) {
+    bool is_stalling = mute.count >= STALLS && !has_other_fault;
+    if (is_stalling && (party_is_listed(&e->parties[p]) || e->parties[p].status == HEARSAY_FAILED)) {
         incident_prove(blame_delay(all, CAUSE_SLOW_PROCESS, p, mute.first_ms, true),
                        "%s has fallen silent and answered again %u times. Its host accepted connections meanwhile.", e->parties[p].shown,
                        returns);

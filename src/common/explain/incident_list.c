@@ -17,7 +17,8 @@ struct tally tally_of(const struct evidence *e, uint32_t party, uint64_t kinds, 
             continue;
         }
 
-        t.first_ms = t.facts++ == 0 || f->first_ms < t.first_ms ? f->first_ms : t.first_ms;
+        t.first_ms = t.facts == 0 || f->first_ms < t.first_ms ? f->first_ms : t.first_ms;
+        t.facts++;
         t.count += f->count;
         if (t.newest == NULL || f->last_ms > t.last_ms) {
             t.last_ms = f->last_ms;
@@ -47,7 +48,8 @@ int64_t party_silent_since(const struct evidence *e, uint32_t party)
     int64_t well_ms = tally_of(e, party, FACTS(BACK) | FACTS(REFUTED) | FACTS(RESTARTED), ANY_TIME).last_ms, since_ms = known_ms;
     EACH_FACT (f, e, party) {
         bool is_miss = f->kind == FACT_FAILED || f->kind == FACT_SILENT;
-        if (is_miss && f->first_ms > well_ms && f->last_ms > known_ms - MISS_COUNTS_MS && f->first_ms < since_ms) {
+        bool is_current_miss = is_miss && f->first_ms > well_ms && f->last_ms > known_ms - MISS_COUNTS_MS;
+        if (is_current_miss && f->first_ms < since_ms) {
             since_ms = f->first_ms;
         }
     }
@@ -65,7 +67,8 @@ const struct fact *party_longest_series(const struct evidence *e, uint32_t party
 {
     const struct fact *longest = NULL;
     EACH_FACT (f, e, party) {
-        if ((kinds >> f->kind & 1) != 0 && f->last_ms >= from_ms && (longest == NULL || f->count > longest->count)) {
+        bool is_wanted = (kinds >> f->kind & 1) != 0 && f->last_ms >= from_ms;
+        if (is_wanted && (longest == NULL || f->count > longest->count)) {
             longest = f;
         }
     }
@@ -176,7 +179,8 @@ static int index_of_explanation(const struct incidents *all, enum fact_kind kind
         if ((kinds >> kind & 1) != 0) {
             return (int)i;
         }
-        if (of_witness < 0 && observer != NOBODY && all->at[i].roles[observer] == ROLE_MEMBER && (row->of_witness >> kind & 1) != 0) {
+        bool is_of_member = observer != NOBODY && all->at[i].roles[observer] == ROLE_MEMBER;
+        if (of_witness < 0 && is_of_member && (row->of_witness >> kind & 1) != 0) {
             of_witness = (int)i;
         }
     }
@@ -243,7 +247,8 @@ void incidents_select(struct incidents *all)
 
     for (size_t i = 0; i < all->count; i++) {
         struct incident one = all->at[i];
-        if (party != NOBODY ? one.roles[party] == ROLE_NONE : causes[one.cause].is_over && !one.has_symptoms) {
+        bool is_irrelevant = party != NOBODY ? one.roles[party] == ROLE_NONE : causes[one.cause].is_over && !one.has_symptoms;
+        if (is_irrelevant) {
             free_incident(&one);
             continue;
         }

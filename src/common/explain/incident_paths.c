@@ -164,7 +164,8 @@ void find_bad_paths(struct incidents *all, enum cause cause, uint64_t kinds)
         for (size_t side = 0; side < 2; side++) {
             uint32_t end = path->ends[side], other = path->ends[1 - side];
             uint32_t own = paths.ends[end].paths; /* a member whose one path is bad may take that for its own fault */
-            if (is_everywhere || is_common(&paths, end) || (!is_chance && (end == other ? own != 2 : own >= paths.ends[other].paths))) {
+            bool is_worse_end = !is_chance && (end == other ? own != 2 : own >= paths.ends[other].paths);
+            if (is_everywhere || is_common(&paths, end) || is_worse_end) {
                 incident_add(incident, end, ROLE_MEMBER, path->fact->first_ms);
             }
         }

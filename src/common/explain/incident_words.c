@@ -30,7 +30,8 @@ const char *incident_site(const struct evidence *e, const struct incident *incid
     for (uint32_t p = 0; p < e->party_count && site != NULL; p++) {
         const struct party *party = &e->parties[p];
         bool is_there = party->site != NULL && strcmp(party->site, site) == 0;
-        if (incident->roles[p] == ROLE_MEMBER ? !is_there : is_there && party_is_listed(party)) {
+        bool rules_out_site = incident->roles[p] == ROLE_MEMBER ? !is_there : is_there && party_is_listed(party);
+        if (rules_out_site) {
             return NULL;
         }
     }

@@ -19,8 +19,8 @@ static void find_reported(struct incidents *all, enum cause cause, uint64_t kind
     const struct evidence *e = all->evidence;
     for (uint32_t p = 0; p < e->party_count; p++) {
         struct tally reports = tally_of(e, p, kinds, ANY_TIME);
-        if (reports.newest != NULL && e->parties[p].status != HEARSAY_NONE && !may_be_feigned(e, reports.newest) &&
-            !incidents_cover(all, reports.newest->kind, NOBODY, p)) {
+        bool is_credible = reports.newest != NULL && e->parties[p].status != HEARSAY_NONE && !may_be_feigned(e, reports.newest);
+        if (is_credible && !incidents_cover(all, reports.newest->kind, NOBODY, p)) {
             incident_quote(e, incidents_blame(all, cause, p, reports.first_ms), reports.newest);
         }
     }
@@ -89,7 +89,8 @@ static bool may_be_forced(const struct evidence *e, uint32_t p, int64_t goodbye_
 static void rule_left(struct incidents *all, uint32_t p)
 {
     const struct evidence *e = all->evidence;
-    if ((e->parties[p].status != HEARSAY_LEFT && e->parties[p].status != HEARSAY_NONE) || !party_is_unexplained(all, p)) {
+    bool is_gone = e->parties[p].status == HEARSAY_LEFT || e->parties[p].status == HEARSAY_NONE;
+    if (!is_gone || !party_is_unexplained(all, p)) {
         return;
     }
     int64_t back_ms = tally_of(e, p, FACTS(BACK), ANY_TIME).last_ms;
@@ -106,8 +107,12 @@ static void rule_address(struct incidents *all, uint32_t p)
 {
     const struct evidence *e = all->evidence;
     struct tally reports = tally_of(e, p, FACTS(ADDRESS), ANY_TIME);
-    if (reports.newest != NULL && party_is_unexplained(all, p) &&
-        (reports.facts > 1 || reports.newest->observer == p || party_is_absent(e, p))) {
+    if (reports.newest == NULL || !party_is_unexplained(all, p)) {
+        return;
+    }
+
+    bool is_confirmed = reports.facts > 1 || reports.newest->observer == p || party_is_absent(e, p);
+    if (is_confirmed) {
         incident_quote(e, incidents_blame(all, CAUSE_ADDRESS_UNREACHABLE, p, reports.first_ms), reports.newest);
     }
 }
@@ -137,7 +142,8 @@ static void rule_frozen(struct incidents *all, uint32_t p)
         return;
     }
     struct tally mute = party_connections(e, p, FACTS(MUTE)), lost = party_connections(e, p, FACTS(TIMED_OUT));
-    if (mute.count > (lost.facts > 0 ? 1 : 0) && mute.last_ms + BACKLOG_MS > lost.last_ms) {
+    bool was_mute_enough = mute.count > (lost.facts > 0 ? 1 : 0);
+    if (was_mute_enough && mute.last_ms + BACKLOG_MS > lost.last_ms) {
         incident_prove(incidents_blame(all, CAUSE_FROZEN, p, party_silent_since(e, p)),
                        "The host accepted connections, but the process answered nobody.");
     }

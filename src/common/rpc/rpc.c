@@ -63,7 +63,10 @@ static enum rpc_result put(struct rpc *r, struct hearsay_bytes bytes)
         return result == RPC_DONE ? send_all(r, bytes.data, bytes.size) : result;
     }
 
-    if (r->waiting == NULL && (r->waiting = malloc(CORK_BYTES)) == NULL) {
+    if (r->waiting == NULL) {
+        r->waiting = malloc(CORK_BYTES);
+    }
+    if (r->waiting == NULL) {
         return RPC_NO_MEMORY;
     }
     if (r->waiting_size + bytes.size > CORK_BYTES) {
