@@ -178,6 +178,7 @@ static void print_statements(const json_t *status)
     if (problem_count(status) == 0) {
         puts("No problems.");
     }
+
     for (size_t i = 0; i < json_array_size(shown); i++) {
         const json_t *one = json_array_get(shown, i);
         if (json_object_get(one, "cause") != NULL) {

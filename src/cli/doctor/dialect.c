@@ -107,6 +107,7 @@ static const char *translate_sentence(enum product_kind product, const char *at,
         } else {
             instead = p->theirs;
         }
+
         for (; length > 0; length--, at++) {
             is_quoted ^= *at == '`';
         }

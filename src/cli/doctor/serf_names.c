@@ -46,6 +46,7 @@ void serf_names_each(const struct hearsay_inspection *view, void (*take)(void *c
             take(context, name, HEARSAY_LEFT);
         }
     }
+
     for (uint32_t count = msgpack_get_map(&all); count > 0 && !all.is_bad && json_object_size(told) < most; count--) {
         if (take_name(&all, name) && json_object_get(told, name) == NULL) {
             json_object_set_new_nocheck(told, name, json_true());

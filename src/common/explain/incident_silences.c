@@ -165,11 +165,13 @@ void find_silences(struct incidents *all)
     struct silence *silences = must(calloc(e->party_count, sizeof *silences));
     size_t count = 0;
     uint32_t present = count_present(e);
+
     find_split(all);
     for (uint32_t p = 0; p < e->party_count; p++) {
         if (!party_is_absent(e, p) || !party_is_unexplained(all, p)) {
             continue;
         }
+
         const struct party *party = &e->parties[p];
         struct silence one = {p, party_silent_since(e, p), party->status == HEARSAY_FAILED ? party->since_ms : e->now_ms};
         if (party_connections(e, p, FACTS(REFUSED)).facts > 0) {

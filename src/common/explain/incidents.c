@@ -93,6 +93,7 @@ static void rule_left(struct incidents *all, uint32_t p)
     if (!is_gone || !party_is_unexplained(all, p)) {
         return;
     }
+
     int64_t back_ms = tally_of(e, p, FACTS(BACK), ANY_TIME).last_ms;
     struct tally goodbye = tally_of(e, p, FACTS(GOODBYE), back_ms), order = tally_of(e, p, FACTS(REMOVED), back_ms);
     if (goodbye.facts > 0) {
@@ -141,6 +142,7 @@ static void rule_frozen(struct incidents *all, uint32_t p)
     if (!party_is_absent(e, p) || !party_is_unexplained(all, p)) {
         return;
     }
+
     struct tally mute = party_connections(e, p, FACTS(MUTE)), lost = party_connections(e, p, FACTS(TIMED_OUT));
     bool was_mute_enough = mute.count > (lost.facts > 0 ? 1 : 0);
     if (was_mute_enough && mute.last_ms + BACKLOG_MS > lost.last_ms) {
