@@ -30,7 +30,12 @@ struct words processes_read(pid_t pid, const char *name)
 
     struct text content = {0};
     char piece[4096];
-    for (ssize_t size; content.size < FILE_BYTES_MAX && (size = read(fd, piece, sizeof piece)) > 0;) {
+    while (content.size < FILE_BYTES_MAX) {
+        ssize_t size = read(fd, piece, sizeof piece);
+        if (size <= 0) {
+            break;
+        }
+
         text_put(&content, piece, (size_t)size);
     }
     close(fd);
@@ -52,7 +57,12 @@ bool processes_is_asleep(pid_t pid)
 
 static void add_ids(struct tree *tree, char *list)
 {
-    for (long id; tree->count < TREE_MAX && (id = strtol(list, &list, 10)) > 0;) {
+    while (tree->count < TREE_MAX) {
+        long id = strtol(list, &list, 10);
+        if (id <= 0) {
+            break;
+        }
+
         tree->at[tree->count++] = (pid_t)id;
     }
 }

@@ -64,8 +64,12 @@ bool router_refuse(void *context, const struct http_request *request, struct htt
 static bool knows_parameters(struct call *call, const struct route *route)
 {
     const struct web_api *api = &call->listener->api;
-    const char *given;
-    for (size_t i = 0; route->parameters != NULL && (given = call_parameter_at(call, i)) != NULL; i++) {
+    for (size_t i = 0; route->parameters != NULL; i++) {
+        const char *given = call_parameter_at(call, i);
+        if (given == NULL) {
+            break;
+        }
+
         if (!lists_has_name(route->parameters, bytes_of(given, strcspn(given, "="))) && !api->tolerates(call, route, given)) {
             return false;
         }

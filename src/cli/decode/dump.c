@@ -152,7 +152,12 @@ static bool read_offset(const char *text, struct offset *o)
     text += o->is_marked ? 2 : 0;
 
     size_t digits = 0;
-    for (int value; (value = hex_digit(text[digits])) >= 0 && digits < 16; digits++) {
+    for (; digits < 16; digits++) {
+        int value = hex_digit(text[digits]);
+        if (value < 0) {
+            break;
+        }
+
         o->hex = o->hex << 4 | (size_t)value;
         o->octal = value > 7 || o->octal == SIZE_MAX ? SIZE_MAX : o->octal << 3 | (size_t)value;
         o->decimal = value > 9 || o->decimal == SIZE_MAX ? SIZE_MAX : o->decimal * 10 + (size_t)value;
