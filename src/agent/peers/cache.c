@@ -52,6 +52,7 @@ void *cache_get(struct agent *agent, const struct cache_kind *kind, struct hears
 {
     struct cached *entry = cache_find(agent, kind, key);
     entry = entry != NULL ? entry : add_entry(agent, kind, key);
+
     bool is_due = entry != NULL && !entry->is_asking && (entry->error != HEARSAY_OK || cache_age_ms(agent, entry) >= max_age_ms);
     if (is_due) {
         entry->is_asking = true;
