@@ -6,6 +6,7 @@ from __future__ import annotations
 import base64
 import decimal
 import ipaddress
+import math
 import os
 import pathlib
 import tempfile
@@ -105,6 +106,11 @@ class Arguments(unittest.TestCase):
                           retry_join_ms="500", probe_interval_ms=decimal.Decimal(900), tags=[], keys="")
         self.assertEqual((node.address, os.listdir()), (f"{NET}.1:7946", ["data"]))
 
+    def test_a_count_above_all_owners_may_be_any_number(self) -> None:
+        self.assertEqual(self.start(1).owners("key", math.inf), ["n1"])
+        for count in math.inf, 2.5, 3:
+            self.assertCountEqual(hearsay.owners("key", count, among=["a", "b"]), ["a", "b"])  # type: ignore[arg-type]
+
     def test_a_wrong_type_names_the_option_and_the_right_type(self) -> None:
         wrong: list[tuple[str, object, str]] = [
             ("retry_join_ms", 1000.0, "retry_join_ms must be an int, not float; choose 0 to 4294967295 ms"),
@@ -141,6 +147,8 @@ class Arguments(unittest.TestCase):
         self.assertRaisesRegex(TypeError, "payload must be bytes, not str", node.send, "n1", "hello")
         self.assertRaisesRegex(TypeError, "key must be a str, not bytes", node.store.put, b"key", b"value")
         self.assertRaisesRegex(TypeError, "copies must be an int, not float", node.store.put, "key", b"value", copies=1.0)
+        self.assertRaisesRegex(TypeError, "count must be an int, not str", node.owners, "key", "2")
+        self.assertRaisesRegex(TypeError, "timeout must be a number of seconds, not str", node.query, "load", timeout="5")
 
 
 if __name__ == "__main__":
