@@ -25,14 +25,14 @@ struct isolation {
     enum own_link link;
     struct controls controls; /* the last round */
     bool was_unanswered;      /* the last round with too few answers had none at all */
-    uint64_t heard_at;        /* the start of the last round that got enough answers */
+    uint64_t passed_at;       /* the start of the last round that got enough answers */
     uint64_t began_at;        /* of the present isolation */
     uint64_t ended_at;        /* of the last isolation; a ping sent before then may never have arrived */
-    uint64_t ending_until;    /* after a crash: until then we also dial controls, and a refusal counts as an answer */
+    uint64_t dial_until;      /* after a crash: until then we also dial controls, and a refusal counts as an answer */
 
-    uint32_t last_voice;  /* the slot of the member that last pinged us, or answered as a control */
-    uint64_t answered_at; /* the last answer of any member since a round got too few; 0 = none */
-    bool is_accused;      /* others called us silent before the last such round */
+    uint32_t last_contact; /* the slot of the member that last pinged us, or answered as a control */
+    uint64_t answered_at;  /* the last answer of any member since a round got too few; 0 = none */
+    bool is_accused;       /* others called us silent before the last such round */
 };
 
 static inline bool isolation_holds(const struct isolation *isolation)

@@ -18,7 +18,7 @@
 /* The first check waits for a beat, because gossip about a newcomer may still be under way. */
 void reunion_on_attach(struct caller *caller, const struct turn *turn, struct hearsay_bytes name)
 {
-    *caller = (struct caller){.check_at = turn->now + uplinks_beat_us(turn)};
+    *caller = (struct caller){.check_at = turn->now + uplinks_heartbeat_us(turn)};
     if (bytes_are_name(name)) {
         bytes_copy(caller->name, name.data, name.size);
     }
@@ -42,7 +42,7 @@ bool reunion_is_due(struct hubs *h, const struct turn *turn, struct caller *call
         return false;
     }
 
-    h->invite_at = turn->now + uplinks_beat_us(turn);
+    h->invite_at = turn->now + uplinks_heartbeat_us(turn);
     return true;
 }
 
@@ -95,7 +95,7 @@ static bool lacks_hub(const struct hubs *h, const struct turn *turn)
 {
     const struct identity *hub = h->uplinks[0].hub;
     bool needs_hub = address_is_virtual(&h->address) || (hub != NULL && segments_is_apart(h, &hub->address));
-    return needs_hub && turn->now - h->worked_at >= REJOIN_BEATS * uplinks_beat_us(turn);
+    return needs_hub && turn->now - h->worked_at >= REJOIN_BEATS * uplinks_heartbeat_us(turn);
 }
 
 /* A suspect in a hub's own segment that has no line may have missed the hub's move. It cannot be invited, so the hub visits it. */

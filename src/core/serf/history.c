@@ -12,10 +12,10 @@
 #include "core/wire/message.h"
 
 #define LARGE_BYTES_MAX ((size_t)64 << 20)
-#define LARGE_COST_LEAST 16384
+#define LARGE_COST_MIN 16384
 #define LARGE_FETCH_US 3000000 /* our later large events do not displace one of ours for this long */
-#define OVERTAKEN_US 20000u    /* a message that was only reordered arrives within this time */
-#define TIDY_APART_US 100000u
+#define REORDERING_US 20000u   /* a message that was only reordered arrives within this time */
+#define TIDY_DELAY_US 100000u
 #define NOTICES_SHARE 4           /* notices may take event_history_mib divided by this, in addition to the events */
 #define FORMER_WAIT_US 900000000u /* longer than any search, so it only breaks a cycle of lives that wait for each other */
 
@@ -90,7 +90,7 @@ void history_wake(struct history *h, struct turn *turn, uint64_t at)
 void history_wake_by_host_time(struct history *h, struct turn *turn, int64_t at)
 {
     int64_t in = at - history_host_time(turn, 0);
-    history_wake(h, turn, turn->now + (in > 0 ? (uint64_t)in : 0) + TIDY_APART_US);
+    history_wake(h, turn, turn->now + (in > 0 ? (uint64_t)in : 0) + TIDY_DELAY_US);
 }
 
 void history_wake_for_entries(struct history *h, struct turn *turn)
@@ -151,7 +151,7 @@ static struct history_sender *find_or_add(struct history *h, struct turn *turn, 
     s->life = life;
     s->next = s->end = 1;
     s->last_at = s->gone_at = history_host_time(turn, UINT32_MAX);
-    s->succeeded_at = INT64_MIN;
+    s->superseded_at = INT64_MIN;
     s->touched_at = history_host_time(turn, 0);
     s->name_size = (uint8_t)name.size;
     bytes_copy(s->name, name.data, name.size);
@@ -222,8 +222,7 @@ struct history_entry *history_find_id(const struct history *h, uint64_t id)
 
 static size_t cost_of(const struct history *h, size_t size)
 {
-    return sizeof(struct history_entry) + 2 * sizeof(void *) +
-           (h->kind == HISTORY_LARGE && size < LARGE_COST_LEAST ? LARGE_COST_LEAST : size);
+    return sizeof(struct history_entry) + 2 * sizeof(void *) + (h->kind == HISTORY_LARGE && size < LARGE_COST_MIN ? LARGE_COST_MIN : size);
 }
 
 static uint64_t bytes_max(const struct history *h, const struct turn *turn)
@@ -340,11 +339,11 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
 
     bool is_event = h->kind != HISTORY_NOTICES;
     if (origin.is_own) {
-        s->is_anchored = true;
+        s->is_followed = true;
         s->unconfirmed = s->unconfirmed == 0 && is_event ? 1 : s->unconfirmed;
     } else {
-        h->heard_life = is_event && origin.teller != UINT32_MAX ? s->life : 0;
-        h->heard_from = origin.teller;
+        h->received_life = is_event && origin.teller != UINT32_MAX ? s->life : 0;
+        h->received_from = origin.teller;
         abandon_life_if_taken(h, s, e->number + 1);
     }
     if (s->search.ask_at == 0) {
@@ -363,7 +362,7 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
 
 uint32_t history_horizon_ms(const struct history *h, const struct turn *turn, const struct history_sender *s)
 {
-    if (s->is_anchored) {
+    if (s->is_followed) {
         return UINT32_MAX;
     }
     uint32_t horizon_ms = event_start_horizon_ms(&h->start, turn), remembered_ms = (uint32_t)(history_sender_lifetime_us(h) / 1000);
@@ -423,14 +422,14 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
     struct hearsay_event event = {.type = HEARSAY_EVENTS_SKIPPED};
 
     if (h->kind == HISTORY_NOTICES) {
-        s->is_anchored |= history_concerns_us(h, turn, s, e->sent_at);
+        s->is_followed |= history_concerns_us(h, turn, s, e->sent_at);
         return true;
     }
 
     bool is_readable = history_describe(h, turn, e, &past);
-    s->is_anchored |= event_start_judge(&h->start, turn, e->sent_at, past.ltime) == FATE_DELIVER;
-    bool is_due = is_readable && s->is_anchored && !e->is_spent;
-    bool is_overtaken = e->sent_at < s->succeeded_at; /* it would come after an event that its sender sent later */
+    s->is_followed |= event_start_judge(&h->start, turn, e->sent_at, past.ltime) == FATE_DELIVER;
+    bool is_due = is_readable && s->is_followed && !e->is_spent;
+    bool is_overtaken = e->sent_at < s->superseded_at; /* it would come after an event that its sender sent later */
 
     if (is_due && !is_overtaken) {
         bytes_copy(name, past.name.data, past.name.size);
@@ -484,7 +483,7 @@ void history_deliver(struct history *h, struct turn *turn, struct history_sender
     for (; at < s->first + s->count && s->entries[at]->number == s->next && deliver_one(h, turn, s, s->entries[at]); at++) {
         struct history_sender *former = s->next == 1 ? own_former_life(h, s) : NULL;
         if (former != NULL) {
-            former->succeeded_at = s->entries[at]->sent_at;
+            former->superseded_at = s->entries[at]->sent_at;
         }
 
         s->next++;
@@ -493,7 +492,7 @@ void history_deliver(struct history *h, struct turn *turn, struct history_sender
 
     if (s->next < s->end && s->search.ask_at == 0) {
         s->search.since = turn->now;
-        s->search.ask_at = turn->now + OVERTAKEN_US + turn->far_us / 2;
+        s->search.ask_at = turn->now + REORDERING_US + turn->far_us / 2;
         history_wake(h, turn, s->search.ask_at);
     }
 }
@@ -542,7 +541,7 @@ bool history_add_own(struct history *h, struct turn *turn, struct hearsay_bytes 
 void history_skip(struct history *h, struct turn *turn, struct history_sender *s, uint64_t to, int64_t gone_at, bool is_silent)
 {
     uint32_t at = history_index(s, s->next);
-    is_silent |= !s->is_anchored && event_start_judge(&h->start, turn, gone_at, 0) == FATE_SKIP;
+    is_silent |= !s->is_followed && event_start_judge(&h->start, turn, gone_at, 0) == FATE_SKIP;
     if (at < s->first + s->count && s->entries[at]->number < to) {
         to = s->entries[at]->number;
     } else if (to > s->end) {
@@ -556,7 +555,7 @@ void history_skip(struct history *h, struct turn *turn, struct history_sender *s
         }
         if (!is_silent) {
             turn->counters->events_lost += to - s->next;
-            s->is_anchored |= event_start_has_exact_positions(&h->start); /* otherwise the former run may have had later events */
+            s->is_followed |= event_start_has_exact_positions(&h->start); /* otherwise the former run may have had later events */
         }
         h->skipped_at = turn->host_now;
     }
@@ -587,10 +586,10 @@ void history_hear_position(struct history *h, struct turn *turn, const struct re
     int64_t last_at = history_host_time(turn, position->age_ms);
 
     /* An unknown sender gets no record if its notices have expired, or if its events precede our start and we know many senders already. */
-    bool is_past = position->age_ms > history_horizon_ms(h, turn, &(struct history_sender){.is_anchored = false});
+    bool is_past = position->age_ms > history_horizon_ms(h, turn, &(struct history_sender){.is_followed = false});
     bool is_old = history_host_time(turn, 0) - last_at >= history_sender_lifetime_us(h);
-    uint32_t senders_most = is_old ? HISTORY_SENDERS_FEW : HISTORY_SENDERS_MAX - HISTORY_SENDERS_MAX / 4;
-    bool is_forgotten = h->kind == HISTORY_NOTICES ? is_old : is_past && h->count >= senders_most;
+    uint32_t senders_max = is_old ? HISTORY_SENDERS_FEW : HISTORY_SENDERS_MAX - HISTORY_SENDERS_MAX / 4;
+    bool is_forgotten = h->kind == HISTORY_NOTICES ? is_old : is_past && h->count >= senders_max;
     struct history_sender *s = is_forgotten ? history_find(h, position->life) : find_or_add(h, turn, position->life, position->sender);
     if (s == NULL) {
         return;
@@ -607,7 +606,7 @@ void history_hear_position(struct history *h, struct turn *turn, const struct re
     if (position->end > s->next && teller != UINT32_MAX && s->search.asks == 0) {
         s->search.source = teller;
     }
-    if (!s->is_anchored && ((starts_here && h->kind == HISTORY_EVENTS) || is_past)) {
+    if (!s->is_followed && ((starts_here && h->kind == HISTORY_EVENTS) || is_past)) {
         history_skip(h, turn, s, position->end, last_at, true);
     } else {
         history_deliver(h, turn, s);
@@ -632,7 +631,7 @@ bool history_restore(struct history *h, struct turn *turn, const struct repair_p
         s->next = position->end;
     }
     s->gone_at = s->last_at;
-    s->is_anchored = is_exact;
+    s->is_followed = is_exact;
     s->is_age_restored = true;
 
     if (is_own) {

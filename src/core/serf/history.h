@@ -53,8 +53,8 @@ struct history_sender {
     struct history_entry **entries; /* by number, from `first` on */
     uint32_t first, count, capacity;
     uint64_t former_life, former_end; /* our number 1 waits for that life's numbers below former_end */
-    int64_t succeeded_at;             /* host time of the next life's first event, once that is delivered */
-    bool is_anchored;                 /* we have had one of its messages, so all later ones concern us */
+    int64_t superseded_at;            /* host time of the next life's first event, once that is delivered */
+    bool is_followed;                 /* we have had one of its messages, so all later ones concern us */
     bool has_successor;               /* a later life of the sender waits for this one */
     bool is_age_restored;             /* last_at may leave out our downtime */
     struct gap search;                /* for the number `next`, while next < end */
@@ -75,8 +75,8 @@ struct history {
     struct event_start start;
     uint64_t skipped_at;                 /* host time when we last passed numbers whose events we have not seen; 0 = never */
     int64_t needed_from[2], reviewed_at; /* host times: the last two results of history_expiry_review, and when it ran */
-    uint64_t heard_life;                 /* of the last message that a member has sent us in this turn; 0 = none */
-    uint32_t heard_from;                 /* the slot of that member */
+    uint64_t received_life;              /* of the last message that a member has sent us in this turn; 0 = none */
+    uint32_t received_from;              /* the slot of that member */
     struct timer timer;                  /* number: kind */
 };
 
