@@ -1,25 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
  * Self-isolation tells whether the other members are silent or this node is cut off. Before silence counts against a member, the node
- * pings a few others, the controls. The silence counts only if enough controls answer. A node that hears almost nobody is isolated: it
- * accuses nobody and holds its verdicts back. The hold has a limit, because all others may really have failed.
+ * pings a few others (controls.h). own_link.h has the rules for what follows from their answers.
  */
 #ifndef HEARSAY_DETECTOR_ISOLATION_H
 #define HEARSAY_DETECTOR_ISOLATION_H
 
+#include "core/detector/controls.h"
 #include "core/detector/own_link.h"
-#include "core/turn/turn.h"
-
-struct detector;
-
-/* One round of pings. */
-struct controls {
-    uint64_t asked_at;
-    uint32_t first_sequence;
-    uint16_t answered, refused; /* a bit for each control */
-    uint8_t count;
-    bool is_brief; /* the round pings only a few members, and no suspect */
-};
 
 struct isolation {
     enum own_link link;
@@ -32,7 +20,7 @@ struct isolation {
 
     uint32_t last_contact; /* the slot of the member that last pinged us, or answered as a control */
     uint64_t answered_at;  /* the last answer of any member since a round got too few; 0 = none */
-    bool is_accused;       /* others called us silent before the last such round */
+    bool is_accused;       /* what own_link_accusation_counts said after the last such round */
 };
 
 static inline bool isolation_holds(const struct isolation *isolation)

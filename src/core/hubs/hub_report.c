@@ -40,8 +40,9 @@ struct hub_attachment hub_report_next_attachment(const struct hubs *h, uint64_t 
 {
     struct hub_attachment next = {0};
     for (const struct uplink *u = h->uplinks; u < h->uplinks + HUBS_MAX; u++) {
-        if (u->stream != 0 && u->attachment > after) {
-            keep_earlier_attachment(h, &next, (struct hub_attachment){u->attachment, u->hub->name, .is_uplink = true}, u->stream);
+        if (u->connection.stream != 0 && u->connection.attachment > after) {
+            keep_earlier_attachment(h, &next, (struct hub_attachment){u->connection.attachment, u->hub->name, .is_uplink = true},
+                                    u->connection.stream);
         }
     }
 

@@ -165,7 +165,7 @@ static bool is_advertised_by_hub(const struct hubs *h, const struct hearsay_addr
  * Hubs need each other's advertised addresses anyway, so a seed would only delay them. */
 const struct hearsay_address *reunion_choose_seed(const struct hubs *h, struct turn *turn, const struct uplink *u)
 {
-    if (h->is_hub || u->failures < 2 || !has_lost_hubs(h, turn)) {
+    if (h->is_hub || u->attempt.failures < 2 || !has_lost_hubs(h, turn)) {
         return NULL;
     }
 

@@ -1,27 +1,36 @@
 /* SPDX-License-Identifier: MIT
  *
- * Stores each sender's numbered messages, delivers them in order, and drops the oldest when the history is full. Gossip may reorder, repeat
- * or lose a message; the numbers let the host get each event once, or learn that it has missed one.
+ * Stores each sender's numbered messages, delivers them in order, and forgets them once no member can need them. Gossip may reorder, repeat
+ * or lose a message; the numbers let the host get each event once, or learn that it has missed one. history_rules.c makes the decisions.
  */
 #include "core/serf/history.h"
 
 #include "core/base/memory.h"
 #include "core/base/search.h"
-#include "core/serf/history_internal.h"
 #include "core/turn/outbox.h"
 #include "core/wire/message.h"
 
-#define LARGE_BYTES_MAX ((size_t)64 << 20)
-#define LARGE_COST_MIN 16384
 #define LARGE_FETCH_US 3000000 /* our later large events do not displace one of ours for this long */
 #define REORDERING_US 20000u   /* a message that was only reordered arrives within this time */
 #define TIDY_DELAY_US 100000u
-#define NOTICES_SHARE 4           /* notices may take event_history_mib divided by this, in addition to the events */
-#define FORMER_WAIT_US 900000000u /* longer than any search, so it only breaks a cycle of lives that wait for each other */
+#define REVIEW_US 30000000            /* a member that is back has at least this long to ask */
+#define UNNOTICED_ABSENCE_US 60000000 /* a member may have failed this long before we notice */
+#define AGES_DIFFER_US 10000000       /* two members may date the same event this far apart */
+
+/* Returns the host time that lies age_ms in the past. */
+static int64_t host_time(const struct turn *turn, uint32_t age_ms)
+{
+    return (int64_t)turn->host_now - (int64_t)age_ms * 1000;
+}
+
+static int64_t entry_lifetime_us(const struct history *h, const struct turn *turn)
+{
+    return history_rules_entry_lifetime_us(h->kind, turn->options->event_history_s);
+}
 
 uint32_t history_age_ms(const struct turn *turn, int64_t at)
 {
-    int64_t ms = (history_host_time(turn, 0) - at) / 1000;
+    int64_t ms = (host_time(turn, 0) - at) / 1000;
     if (ms < 0) {
         return 0;
     }
@@ -30,7 +39,7 @@ uint32_t history_age_ms(const struct turn *turn, int64_t at)
 
 bool history_has_expired(const struct history *h, const struct turn *turn, int64_t sent_at)
 {
-    return history_host_time(turn, 0) - sent_at >= history_entry_lifetime_us(h, turn);
+    return host_time(turn, 0) - sent_at >= entry_lifetime_us(h, turn);
 }
 
 int64_t history_needed_from(const struct history *h)
@@ -58,12 +67,6 @@ void history_deinit(struct history *h, const struct hearsay_allocator *memory)
     memory_free(memory, h->senders);
 }
 
-/* A newcomer gets the large events of the last minute. */
-static int64_t backdated(const struct history *h, int64_t joined_at)
-{
-    return h->kind == HISTORY_LARGE ? joined_at - HISTORY_MINUTE_US : joined_at;
-}
-
 void history_on_member(struct history *h, const struct turn *turn)
 {
     uint64_t own_events = 0; /* a node that has only run alone has restored no other senders */
@@ -72,12 +75,12 @@ void history_on_member(struct history *h, const struct turn *turn)
             own_events += h->senders[i]->end - 1;
         }
     }
-    event_start_on_member(&h->start, backdated(h, history_host_time(turn, 0)), own_events);
+    event_start_on_member(&h->start, host_time(turn, 0) - history_traits_of(h)->backlog_us, own_events);
 }
 
 void history_restore_join(struct history *h, int64_t at)
 {
-    event_start_on_journal(&h->start, backdated(h, at));
+    event_start_on_journal(&h->start, at - history_traits_of(h)->backlog_us);
 }
 
 void history_wake(struct history *h, struct turn *turn, uint64_t at)
@@ -87,16 +90,26 @@ void history_wake(struct history *h, struct turn *turn, uint64_t at)
     }
 }
 
-void history_wake_by_host_time(struct history *h, struct turn *turn, int64_t at)
+/* Makes the timer fire shortly after this host time. */
+static void wake_by_host_time(struct history *h, struct turn *turn, int64_t at)
 {
-    int64_t in = at - history_host_time(turn, 0);
+    int64_t in = at - host_time(turn, 0);
     history_wake(h, turn, turn->now + (in > 0 ? (uint64_t)in : 0) + TIDY_DELAY_US);
 }
 
-void history_wake_for_entries(struct history *h, struct turn *turn)
+/* Makes the timer fire when the oldest message expires, or for the next review. */
+static void wake_for_entries(struct history *h, struct turn *turn)
 {
-    int64_t expiry = h->oldest->sent_at + history_entry_lifetime_us(h, turn), review = h->reviewed_at + HISTORY_REVIEW_US;
-    history_wake_by_host_time(h, turn, h->kind != HISTORY_NOTICES && review < expiry ? review : expiry);
+    int64_t expiry = h->oldest->sent_at + entry_lifetime_us(h, turn), review = h->reviewed_at + REVIEW_US;
+    bool is_review_first = history_traits_of(h)->is_kept_for_absentees && review < expiry;
+    wake_by_host_time(h, turn, is_review_first ? review : expiry);
+}
+
+/* Makes the timer fire when the sender's fact expires, or else the sender itself. */
+static void wake_for_sender(struct history *h, struct turn *turn, const struct history_sender *s)
+{
+    const struct history_traits *traits = history_traits_of(h);
+    wake_by_host_time(h, turn, s->fact != 0 ? s->last_at + traits->fact_lifetime_us : s->touched_at + traits->sender_lifetime_us);
 }
 
 /* ---- senders ---- */
@@ -150,22 +163,24 @@ static struct history_sender *find_or_add(struct history *h, struct turn *turn, 
 
     s->life = life;
     s->next = s->end = 1;
-    s->last_at = s->gone_at = history_host_time(turn, UINT32_MAX);
+    s->last_at = s->gone_at = host_time(turn, UINT32_MAX);
     s->superseded_at = INT64_MIN;
-    s->touched_at = history_host_time(turn, 0);
+    s->touched_at = host_time(turn, 0);
     s->name_size = (uint8_t)name.size;
     bytes_copy(s->name, name.data, name.size);
 
     uint32_t at = sender_index(h, life);
     memmove(h->senders + at + 1, h->senders + at, (h->count++ - at) * sizeof(void *));
     h->senders[at] = s;
-    history_wake_by_host_time(h, turn, s->touched_at + (h->count > HISTORY_SENDERS_MAX ? 0 : history_sender_lifetime_us(h)));
+    wake_by_host_time(h, turn, s->touched_at + (h->count > HISTORY_SENDERS_MAX ? 0 : history_traits_of(h)->sender_lifetime_us));
     return s;
 }
 
-void history_update_fact(struct history *h, const struct turn *turn, struct history_sender *s)
+/* Keeps the sender's position in the sketch that anti-entropy compares while its last message is recent, and takes it out afterwards. */
+static void update_fact(struct history *h, const struct turn *turn, struct history_sender *s)
 {
-    uint64_t fact = history_host_time(turn, 0) - s->last_at < history_fact_lifetime_us(h) ? sketch_fact(bytes_mix(s->life, s->end)) : 0;
+    bool is_recent = host_time(turn, 0) - s->last_at < history_traits_of(h)->fact_lifetime_us;
+    uint64_t fact = is_recent ? sketch_fact(bytes_mix(s->life, s->end)) : 0;
     if (fact != s->fact) {
         sketch_toggle(h->sketch, s->fact);
         sketch_toggle(h->sketch, fact);
@@ -179,10 +194,9 @@ static void raise_end(struct history *h, struct turn *turn, struct history_sende
         s->end = end;
         s->last_at = last_at;
         s->is_age_restored = false;
-        s->touched_at = history_host_time(turn, 0);
-        history_update_fact(h, turn, s);
-        history_wake_by_host_time(h, turn,
-                                  s->fact != 0 ? last_at + history_fact_lifetime_us(h) : s->touched_at + history_sender_lifetime_us(h));
+        s->touched_at = host_time(turn, 0);
+        update_fact(h, turn, s);
+        wake_for_sender(h, turn, s);
     }
 }
 
@@ -222,26 +236,22 @@ struct history_entry *history_find_id(const struct history *h, uint64_t id)
 
 static size_t cost_of(const struct history *h, size_t size)
 {
-    return sizeof(struct history_entry) + 2 * sizeof(void *) + (h->kind == HISTORY_LARGE && size < LARGE_COST_MIN ? LARGE_COST_MIN : size);
+    size_t cost_min = history_traits_of(h)->entry_cost_min;
+    return sizeof(struct history_entry) + 2 * sizeof(void *) + (size < cost_min ? cost_min : size);
 }
 
-static uint64_t bytes_max(const struct history *h, const struct turn *turn)
+/* size: of a message without its first byte. */
+static bool needs_room(const struct history *h, const struct turn *turn, size_t size)
 {
-    if (h->kind == HISTORY_LARGE) {
-        return LARGE_BYTES_MAX;
-    }
-
-    uint64_t bytes = (uint64_t)turn->options->event_history_mib << 20;
-    return h->kind == HISTORY_EVENTS ? bytes : bytes / NOTICES_SHARE;
+    return h->oldest != NULL && h->bytes + cost_of(h, size + 1) > history_rules_bytes_max(h->kind, turn->options->event_history_mib);
 }
 
 bool history_is_crowded(const struct history *h, const struct turn *turn, size_t size)
 {
-    return h->bytes + cost_of(h, size + 1) > bytes_max(h, turn) && h->oldest != NULL && h->oldest->sender == h->own &&
-           history_host_time(turn, 0) - h->oldest->came_at < LARGE_FETCH_US;
+    return needs_room(h, turn, size) && h->oldest->sender == h->own && host_time(turn, 0) - h->oldest->came_at < LARGE_FETCH_US;
 }
 
-void history_drop_oldest(struct history *h, struct turn *turn)
+static void drop_oldest(struct history *h, struct turn *turn)
 {
     struct history_entry *e = h->oldest;
     struct history_sender *s = e->sender;
@@ -282,6 +292,24 @@ static bool reserve_entry(struct history_sender *s, struct turn *turn)
     return true;
 }
 
+/* Lists the entry by its sender's numbers, for which there must be room, and by arrival. */
+static void insert_entry(struct history *h, struct history_entry *e)
+{
+    struct history_sender *s = e->sender;
+    uint32_t at = history_index(s, e->number);
+    memmove(s->entries + at + 1, s->entries + at, (s->first + s->count++ - at) * sizeof(void *));
+    s->entries[at] = e;
+
+    if (h->oldest == NULL) {
+        h->oldest = e;
+        h->reviewed_at = e->came_at;
+    } else {
+        h->newest->newer = e;
+    }
+    h->newest = e;
+    h->bytes += cost_of(h, e->size);
+}
+
 /* Makes the first event of a life wait for the former life that its stamp names. */
 static void link_former_life(struct history *h, struct turn *turn, struct history_sender *s, const struct serf_stamp *stamp,
                              uint32_t source)
@@ -307,8 +335,8 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
         return NULL;
     }
 
-    while (h->oldest != NULL && h->bytes + cost_of(h, message.size + 1) > bytes_max(h, turn)) {
-        history_drop_oldest(h, turn);
+    while (needs_room(h, turn, message.size)) {
+        drop_oldest(h, turn);
     }
     struct history_entry *e = reserve_entry(s, turn) ? memory_resize(turn->memory, NULL, sizeof *e + message.size + 1) : NULL;
     if (e == NULL) {
@@ -317,32 +345,20 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
     }
 
     *e = (struct history_entry){
-        .sender = s, .number = stamp->number, .sent_at = history_host_time(turn, stamp->age_ms), .size = (uint32_t)message.size + 1};
-    e->came_at = history_host_time(turn, 0);
+        .sender = s, .number = stamp->number, .sent_at = host_time(turn, stamp->age_ms), .size = (uint32_t)message.size + 1};
+    e->came_at = host_time(turn, 0);
     e->id = bytes_mix(stamp->life, stamp->number);
-    if (h->oldest == NULL) {
-        h->reviewed_at = e->came_at;
-    }
     e->bytes[0] = MESSAGE_USER;
     bytes_copy(e->bytes + 1, message.data, message.size);
 
-    uint32_t at = history_index(s, e->number);
-    memmove(s->entries + at + 1, s->entries + at, (s->first + s->count++ - at) * sizeof(void *));
-    s->entries[at] = e;
-    if (h->oldest == NULL) {
-        h->oldest = e;
-    } else {
-        h->newest->newer = e;
-    }
-    h->newest = e;
-    h->bytes += cost_of(h, e->size);
+    insert_entry(h, e);
 
-    bool is_event = h->kind != HISTORY_NOTICES;
+    const struct history_traits *traits = history_traits_of(h);
     if (origin.is_own) {
         s->is_followed = true;
-        s->unconfirmed = s->unconfirmed == 0 && is_event ? 1 : s->unconfirmed;
+        s->unconfirmed = s->unconfirmed == 0 && traits->is_confirmed ? 1 : s->unconfirmed;
     } else {
-        h->received_life = is_event && origin.teller != UINT32_MAX ? s->life : 0;
+        h->received_life = traits->is_confirmed && origin.teller != UINT32_MAX ? s->life : 0;
         h->received_from = origin.teller;
         abandon_life_if_taken(h, s, e->number + 1);
     }
@@ -350,9 +366,9 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
         s->search.source = origin.teller;
     }
     raise_end(h, turn, s, e->number + 1, e->sent_at);
-    history_wake_for_entries(h, turn);
+    wake_for_entries(h, turn);
 
-    if (e->number == 1 && stamp->former.life != 0 && h->kind != HISTORY_NOTICES) {
+    if (e->number == 1 && stamp->former.life != 0 && traits->is_ordered) {
         link_former_life(h, turn, s, stamp, origin.teller);
     }
     return e;
@@ -362,11 +378,7 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
 
 uint32_t history_horizon_ms(const struct history *h, const struct turn *turn, const struct history_sender *s)
 {
-    if (s->is_followed) {
-        return UINT32_MAX;
-    }
-    uint32_t horizon_ms = event_start_horizon_ms(&h->start, turn), remembered_ms = (uint32_t)(history_sender_lifetime_us(h) / 1000);
-    return h->kind == HISTORY_NOTICES && horizon_ms > remembered_ms ? remembered_ms : horizon_ms;
+    return history_rules_horizon_ms(h->kind, s->is_followed, event_start_horizon_ms(&h->start, turn));
 }
 
 bool history_concerns_us(const struct history *h, const struct turn *turn, const struct history_sender *s, int64_t sent_at)
@@ -382,7 +394,7 @@ bool history_describe(const struct history *h, const struct turn *turn, const st
                                          .life = e->sender->life,
                                          .number = e->number,
                                          .last_number = e->number,
-                                         .age_us = (uint64_t)(history_host_time(turn, 0) - e->sent_at),
+                                         .age_us = (uint64_t)(host_time(turn, 0) - e->sent_at),
                                          .is_large = h->kind == HISTORY_LARGE};
 
     if (event->is_large) {
@@ -409,46 +421,60 @@ static bool notify(struct turn *turn, const struct history_sender *s, struct hea
     event.life = s->life;
     event.number = s->next;
     event.last_number = end - 1;
-    event.age_us = (uint64_t)(history_host_time(turn, 0) - sent_at);
+    event.age_us = (uint64_t)(host_time(turn, 0) - sent_at);
     outbox_notify(turn->outbox, &event);
     return turn->counters->drop_no_memory == lost;
+}
+
+/* Returns false if memory is out. */
+static bool notify_delivered(const struct history *h, struct turn *turn, const struct history_entry *e,
+                             const struct hearsay_past_event *past)
+{
+    char name[HEARSAY_EVENT_HARD_MAX + 1];
+    bytes_copy(name, past->name.data, past->name.size);
+    name[past->name.size] = 0;
+
+    uint64_t *counter = past->is_large ? &turn->counters->large_events_in : &turn->counters->events_in;
+    (*counter)++;
+
+    struct hearsay_event event = {.type = past->is_large ? HEARSAY_LARGE_EVENT : HEARSAY_USER_EVENT,
+                                  .name = name,
+                                  .payload = past->payload,
+                                  .ltime = past->ltime,
+                                  .coalesce = past->coalesce,
+                                  .change = past->is_large ? e->id : 0,
+                                  .member.is_self = past->is_large && e->sender->life == h->life};
+    return notify(turn, e->sender, event, e->number + 1, e->sent_at);
 }
 
 /* Hands one event to the host, as delivered, missed or skipped. Returns false if memory is out. */
 static bool deliver_one(struct history *h, struct turn *turn, struct history_sender *s, const struct history_entry *e)
 {
-    char name[HEARSAY_EVENT_HARD_MAX + 1];
-    struct hearsay_past_event past;
-    struct hearsay_event event = {.type = HEARSAY_EVENTS_SKIPPED};
-
-    if (h->kind == HISTORY_NOTICES) {
+    if (!history_traits_of(h)->is_ordered) { /* it has taken effect on arrival */
         s->is_followed |= history_concerns_us(h, turn, s, e->sent_at);
         return true;
     }
 
+    struct hearsay_past_event past;
     bool is_readable = history_describe(h, turn, e, &past);
     s->is_followed |= event_start_judge(&h->start, turn, e->sent_at, past.ltime) == FATE_DELIVER;
-    bool is_due = is_readable && s->is_followed && !e->is_spent;
-    bool is_overtaken = e->sent_at < s->superseded_at; /* it would come after an event that its sender sent later */
 
-    if (is_due && !is_overtaken) {
-        bytes_copy(name, past.name.data, past.name.size);
-        name[past.name.size] = 0;
-        uint64_t *counter = past.is_large ? &turn->counters->large_events_in : &turn->counters->events_in;
-        (*counter)++;
-        event = (struct hearsay_event){.type = past.is_large ? HEARSAY_LARGE_EVENT : HEARSAY_USER_EVENT,
-                                       .name = name,
-                                       .payload = past.payload,
-                                       .ltime = past.ltime,
-                                       .coalesce = past.coalesce,
-                                       .change = past.is_large ? e->id : 0,
-                                       .member.is_self = past.is_large && s->life == h->life};
-    } else if (is_due || (is_readable && event_start_judge_undelivered(&h->start, turn, e->sent_at, past.ltime) == FATE_REPORT)) {
-        event.type = HEARSAY_EVENTS_MISSED;
+    struct event_facts facts = {
+        .is_readable = is_readable,
+        .is_followed = s->is_followed,
+        .is_spent = e->is_spent,
+        .is_superseded = e->sent_at < s->superseded_at,
+        .was_sent_in_absence = event_start_judge_undelivered(&h->start, turn, e->sent_at, past.ltime) == FATE_REPORT,
+    };
+    switch (history_rules_outcome(&facts)) {
+    case OUTCOME_DELIVERED:
+        return notify_delivered(h, turn, e, &past);
+    case OUTCOME_MISSED:
         turn->counters->events_lost++;
+        return notify(turn, s, (struct hearsay_event){.type = HEARSAY_EVENTS_MISSED}, e->number + 1, e->sent_at);
+    default:
+        return notify(turn, s, (struct hearsay_event){.type = HEARSAY_EVENTS_SKIPPED}, e->number + 1, e->sent_at);
     }
-
-    return notify(turn, s, event, e->number + 1, e->sent_at);
 }
 
 /* Returns the sender's previous sequence, or NULL. A sequence under another name does not count: it came with a copied disk, and its
@@ -459,17 +485,19 @@ static struct history_sender *own_former_life(const struct history *h, const str
     return former != NULL && bytes_equal(bytes_of_string(former->name), bytes_of_string(s->name)) ? former : NULL;
 }
 
-/*
- * Must the first event wait for the former life? We wait for all its known numbers, because a sender that was killed may have sent more
- * events than its journal holds, and then names too low an end.
- */
 static bool awaits_former(const struct history *h, const struct turn *turn, const struct history_sender *s)
 {
     const struct history_sender *former = s->next == 1 ? history_find(h, s->former_life) : NULL;
-    if (former == NULL || (s->search.ask_at != 0 && turn->now - s->search.since >= FORMER_WAIT_US)) {
+    if (former == NULL) {
         return false;
     }
-    return former->next < s->former_end || (former->next < former->end && former == own_former_life(h, s));
+
+    struct former_life_facts facts = {.next = former->next,
+                                      .named_end = s->former_end,
+                                      .known_end = former->end,
+                                      .has_same_name = former == own_former_life(h, s),
+                                      .waited_us = s->search.ask_at != 0 ? turn->now - s->search.since : 0};
+    return history_rules_awaits_former(&facts);
 }
 
 static void restart_search(struct history_sender *s)
@@ -480,7 +508,12 @@ static void restart_search(struct history_sender *s)
 void history_deliver(struct history *h, struct turn *turn, struct history_sender *s)
 {
     uint32_t at = awaits_former(h, turn, s) ? UINT32_MAX : history_index(s, s->next);
-    for (; at < s->first + s->count && s->entries[at]->number == s->next && deliver_one(h, turn, s, s->entries[at]); at++) {
+    for (; at < s->first + s->count && s->entries[at]->number == s->next; at++) {
+        bool is_handed_over = deliver_one(h, turn, s, s->entries[at]);
+        if (!is_handed_over) {
+            break;
+        }
+
         struct history_sender *former = s->next == 1 ? own_former_life(h, s) : NULL;
         if (former != NULL) {
             former->superseded_at = s->entries[at]->sent_at;
@@ -548,7 +581,7 @@ void history_skip(struct history *h, struct turn *turn, struct history_sender *s
         to = s->end;
     }
 
-    if (to > s->next && h->kind != HISTORY_NOTICES) {
+    if (to > s->next && history_traits_of(h)->is_ordered) {
         if (!notify(turn, s, (struct hearsay_event){.type = is_silent ? HEARSAY_EVENTS_SKIPPED : HEARSAY_EVENTS_MISSED}, to, gone_at)) {
             history_deliver(h, turn, s); /* memory is out: the search goes on, and gives up again later */
             return;
@@ -583,14 +616,15 @@ void history_confirm(struct turn *turn, struct history_sender *s, uint64_t end)
 
 void history_hear_position(struct history *h, struct turn *turn, const struct repair_position *position, uint32_t teller, bool starts_here)
 {
-    int64_t last_at = history_host_time(turn, position->age_ms);
+    int64_t last_at = host_time(turn, position->age_ms);
 
-    /* An unknown sender gets no record if its notices have expired, or if its events precede our start and we know many senders already. */
-    bool is_past = position->age_ms > history_horizon_ms(h, turn, &(struct history_sender){.is_followed = false});
-    bool is_old = history_host_time(turn, 0) - last_at >= history_sender_lifetime_us(h);
-    uint32_t senders_max = is_old ? HISTORY_SENDERS_FEW : HISTORY_SENDERS_MAX - HISTORY_SENDERS_MAX / 4;
-    bool is_forgotten = h->kind == HISTORY_NOTICES ? is_old : is_past && h->count >= senders_max;
-    struct history_sender *s = is_forgotten ? history_find(h, position->life) : find_or_add(h, turn, position->life, position->sender);
+    struct position_facts facts = {
+        .age_us = host_time(turn, 0) - last_at,
+        .precedes_start = position->age_ms > history_rules_horizon_ms(h->kind, false, event_start_horizon_ms(&h->start, turn)),
+        .senders = h->count,
+    };
+    bool may_add = history_rules_records_position(h->kind, &facts);
+    struct history_sender *s = may_add ? find_or_add(h, turn, position->life, position->sender) : history_find(h, position->life);
     if (s == NULL) {
         return;
     }
@@ -600,13 +634,15 @@ void history_hear_position(struct history *h, struct turn *turn, const struct re
     raise_end(h, turn, s, position->end, last_at);
     if (s->is_age_restored && position->end == s->end && last_at < s->last_at) {
         s->last_at = last_at;
-        history_update_fact(h, turn, s);
+        update_fact(h, turn, s);
     }
 
     if (position->end > s->next && teller != UINT32_MAX && s->search.asks == 0) {
         s->search.source = teller;
     }
-    if (!s->is_followed && ((starts_here && h->kind == HISTORY_EVENTS) || is_past)) {
+
+    bool is_past = facts.precedes_start || (starts_here && h->kind == HISTORY_EVENTS); /* a newcomer does get earlier large events */
+    if (is_past && !s->is_followed) {
         history_skip(h, turn, s, position->end, last_at, true);
     } else {
         history_deliver(h, turn, s);
@@ -626,7 +662,7 @@ bool history_restore(struct history *h, struct turn *turn, const struct repair_p
         return false;
     }
 
-    raise_end(h, turn, s, position->end, history_host_time(turn, position->age_ms));
+    raise_end(h, turn, s, position->end, host_time(turn, position->age_ms));
     if (position->end > s->next) {
         s->next = position->end;
     }
@@ -656,4 +692,121 @@ uint64_t history_restored_before(const struct history *h, const struct history_s
         }
     }
     return former != NULL ? former->life : 0;
+}
+
+/* ---- forgetting ---- */
+
+bool history_expiry_wants_review(const struct history *h, const struct turn *turn)
+{
+    return history_traits_of(h)->is_kept_for_absentees && h->oldest != NULL && host_time(turn, 0) - h->reviewed_at >= REVIEW_US;
+}
+
+void history_expiry_review(struct history *h, const struct turn *turn, uint32_t away_ms)
+{
+    h->reviewed_at = host_time(turn, 0);
+    h->needed_from[1] = h->needed_from[0];
+    h->needed_from[0] = host_time(turn, away_ms) - UNNOTICED_ABSENCE_US;
+}
+
+static bool is_expired(const struct history *h, const struct turn *turn, const struct history_entry *e)
+{
+    int64_t now = host_time(turn, 0);
+    struct entry_facts facts = {.age_us = now - e->sent_at,
+                                .lifetime_us = entry_lifetime_us(h, turn),
+                                .held_us = now - e->came_at,
+                                .is_needed = e->sent_at >= history_needed_from(h)};
+    return history_rules_is_expired(&facts);
+}
+
+/*
+ * Returns a host time: the node forgets the senders that have not changed since then. With too many senders, it forgets those in the oldest
+ * eighth of their time span.
+ */
+static int64_t forgotten_until(const struct history *h, int64_t now)
+{
+    int64_t first = now;
+    for (uint32_t i = 0; i < h->count && h->count > HISTORY_SENDERS_MAX; i++) {
+        const struct history_sender *s = h->senders[i];
+        if (s != h->own && s->next == s->end && s->touched_at < first) {
+            first = s->touched_at;
+        }
+    }
+
+    if (first < now) {
+        return first + (now - first) / 8;
+    }
+    if (history_rules_senders_expire(h->kind, h->count)) {
+        return now - history_traits_of(h)->sender_lifetime_us;
+    }
+    return INT64_MIN;
+}
+
+/* Forgets a sender. Without its position we cannot recognise repeats of its events. So the node's start (event_start.h) moves past its
+ * last event. */
+static void forget_sender(struct history *h, struct turn *turn, struct history_sender *s)
+{
+    int64_t half_age = (host_time(turn, 0) - s->last_at) / 2, until = s->last_at + (half_age < AGES_DIFFER_US ? half_age : AGES_DIFFER_US);
+
+    if (history_traits_of(h)->keeps_old_senders) {
+        event_start_forget_until(&h->start, until);
+    }
+
+    sketch_toggle(h->sketch, s->fact);
+    memory_free(turn->memory, s->entries);
+    memory_free(turn->memory, s);
+}
+
+void history_expiry_tidy(struct history *h, struct turn *turn)
+{
+    int64_t now = host_time(turn, 0), until = forgotten_until(h, now);
+    uint32_t kept = 0;
+    while (h->oldest != NULL && (is_expired(h, turn, h->oldest) || h->oldest->came_at <= until)) {
+        drop_oldest(h, turn);
+    }
+    if (h->oldest != NULL) {
+        wake_for_entries(h, turn);
+    }
+
+    for (uint32_t i = 0; i < h->count; i++) {
+        struct history_sender *s = h->senders[i];
+        struct sender_facts facts = {.is_own = s == h->own, .has_entries = s->count > 0, .has_gap = s->next < s->end};
+        bool is_needed = history_rules_needs_sender(h->kind, &facts);
+        update_fact(h, turn, s);
+        if (!is_needed && s->touched_at <= until) {
+            forget_sender(h, turn, s);
+            continue;
+        }
+
+        h->senders[kept++] = s;
+        if (s->fact != 0 || (!is_needed && until != INT64_MIN)) {
+            wake_for_sender(h, turn, s);
+        }
+        if (s->search.ask_at != 0) {
+            history_wake(h, turn, s->search.ask_at);
+        }
+    }
+
+    h->count = kept;
+    if (kept > HISTORY_SENDERS_MAX) {
+        wake_by_host_time(h, turn, now);
+    }
+}
+
+void history_expiry_on_resumed(struct history *h, struct turn *turn, uint64_t suspended_ms)
+{
+    int64_t slept_us = (int64_t)turn_ms(suspended_ms < UINT32_MAX ? suspended_ms : UINT32_MAX);
+    for (struct history_entry *e = h->oldest; e != NULL; e = e->newer) {
+        if (e->sender->unconfirmed == 0 || e->number < e->sender->unconfirmed) {
+            e->sent_at -= slept_us;
+        }
+    }
+
+    for (uint32_t i = 0; i < h->count; i++) {
+        struct history_sender *s = h->senders[i];
+        s->gone_at -= slept_us;
+        if (s->unconfirmed == 0 || s->end <= s->unconfirmed) {
+            s->last_at -= slept_us;
+        }
+    }
+    history_expiry_tidy(h, turn);
 }

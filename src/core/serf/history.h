@@ -2,12 +2,8 @@
  *
  * Keeps numbered messages by sender, so that a node notices gaps and can resend what others missed. A sender draws a random id for its
  * sequence, called its life, and counts from 1. The first event of a life names the sender's former life, if it knows one, and waits for
- * that life's events. A node has three histories:
- *  - User events. The node delivers each sender's events once and in order, or reports them as missed.
- *  - Notices, which are queries and intents. They take effect on arrival, and are kept for only a minute.
- *  - Large events, which follow the rules of user events. Their lives are even, and all others are odd. Members fetch their entries
- *    (replication/large_events.h).
- * This file sends nothing: catch_up.c asks and answers.
+ * that life's events. A node has one history each for user events, notices and large events; history_rules.h says how they differ, and
+ * has the rules. The lives of large events are even, and all others are odd. This file sends nothing: catch_up.c asks and answers.
  */
 #ifndef HEARSAY_SERF_HISTORY_H
 #define HEARSAY_SERF_HISTORY_H
@@ -18,10 +14,9 @@
 #include "core/wire/serf_message.h"
 #include "core/serf/gap.h"
 #include "core/serf/event_start.h"
+#include "core/serf/history_rules.h"
 
 #include <hearsay/hearsay.h>
-
-enum history_kind { HISTORY_EVENTS, HISTORY_NOTICES, HISTORY_LARGE, HISTORY_KINDS };
 
 /* The numbers of a node's own last events in two of its histories; 0 = none. */
 struct last_events {
@@ -86,6 +81,11 @@ void history_deinit(struct history *h, const struct hearsay_allocator *memory);
 void history_on_member(struct history *h, const struct turn *turn);
 /* A former run became a member at this host time. */
 void history_restore_join(struct history *h, int64_t at);
+
+static inline const struct history_traits *history_traits_of(const struct history *h)
+{
+    return history_rules_traits(h->kind);
+}
 
 static inline enum history_kind history_kind_of(uint64_t life)
 {
