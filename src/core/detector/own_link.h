@@ -62,7 +62,8 @@ static inline bool own_link_is_asking(enum own_link state)
     return state != OWN_LINK_WELL && state != OWN_LINK_DESERTED;
 }
 
-/* Did the round before the present one get too few answers? */
+/* Did the round before the present one get too few answers? Not while RETRYING, because that round had nobody to ask. A member has
+ * appeared since, and earlier rounds say nothing about it. */
 static inline bool own_link_has_missed(enum own_link state)
 {
     return state == OWN_LINK_DOUBTED || state == OWN_LINK_ISOLATED;
