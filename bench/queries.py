@@ -6,7 +6,6 @@
 # queries.py PROGRAM queries [FLAGS]; QUERIES=N sets their number. It needs a network namespace and nftables.
 import json
 import os
-import signal
 import subprocess
 import sys
 import tempfile
@@ -16,6 +15,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Callable
 
+import own_network
 from rows import IS_QUICK, PROGRAM, missed, row
 
 AGENTS = 20
@@ -60,11 +60,9 @@ class Cluster:
 
 
 def main() -> None:
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     ours, serf = Cluster("127.0.1", PROGRAM), Cluster("127.0.2", os.environ.get("SERF", "serf"))
 
-    chain = "add table ip bench; add chain ip bench in { type filter hook input priority 0; }"
-    subprocess.run(["nft", f"{chain}; add rule ip bench in udp dport 7946 numgen random mod 20 eq 0 drop"], check=True)
+    subprocess.run(["nft", "add rule ip bench in udp dport 7946 numgen random mod 20 eq 0 drop"], check=True)
     with ThreadPoolExecutor() as pool:
         incomplete, theirs = pool.map(Cluster.count_incomplete_queries, (ours, serf))
 
@@ -72,10 +70,7 @@ def main() -> None:
     row("handlers that ran twice", "", ours.count_repeated_runs(), "serf", serf.count_repeated_runs(), limit=0)
 
 
-if "HEARSAY_OWN_NET" not in os.environ:
-    unshare = ["unshare", "-n" if os.geteuid() == 0 else "-rn"]
-    os.execvpe("unshare", [*unshare, *sys.argv], {**os.environ, "HEARSAY_OWN_NET": "1", "PATH": os.environ["PATH"] + ":/usr/sbin"})
-signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the agents end too
+own_network.enter()
 with ExitStack() as stack:
     work = Path(stack.enter_context(tempfile.TemporaryDirectory()))
     main()

@@ -18,6 +18,7 @@ from pathlib import Path
 from statistics import mean
 from typing import Callable, Iterator
 
+import own_network
 from rows import IS_QUICK, PROGRAM, missed, row
 
 AGENTS = 20
@@ -127,9 +128,6 @@ def fail_once(clusters: list[Cluster], balancers: list[Balancer]) -> list[float]
 
 
 def main() -> None:
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    subprocess.run(["nft", "add table ip bench; add chain ip bench in { type filter hook input priority 0; }"], check=True)
-
     clusters = [Cluster("127.0.1", PROGRAM, "--store", "--set", "unreachable_ms=300"), Cluster("127.0.2", PROGRAM, "--store"),
                 Cluster("127.0.3", os.environ.get("SERF", "serf"))]
     balancers = [Balancer(cluster) for cluster in clusters[:2]]
@@ -145,10 +143,7 @@ def main() -> None:
     row("false verdicts", "", clusters[0].false_verdicts(), "option off", clusters[1].false_verdicts(), limit=0)
 
 
-if "HEARSAY_OWN_NET" not in os.environ:
-    unshare = ["unshare", "-n" if os.geteuid() == 0 else "-rn"]
-    os.execvpe("unshare", [*unshare, *sys.argv], {**os.environ, "HEARSAY_OWN_NET": "1", "PATH": os.environ["PATH"] + ":/usr/sbin"})
-signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the agents end too
+own_network.enter()
 with ExitStack() as stack:
     work = Path(stack.enter_context(tempfile.TemporaryDirectory()))
     main()
