@@ -305,10 +305,11 @@ def a_lost_host_refuses_a_foreign_cluster_at_its_seed(lab):
 
 
 def a_host_that_wakes_without_its_seed_is_unready_until_force_leave(lab):
-    world, (seed, laptop) = small_cluster(lab, 2)
-    laptop.run("kv", "put", "--copies=2", "app/owner", "ours")
+    world, (seed, other, laptop) = small_cluster(lab, 3)  # the woken half of a pair would be ready
+    laptop.run("kv", "put", "--copies=3", "app/owner", "ours")
     laptop.suspend()
     seed.switch_off()
+    other.switch_off()
     world.clock.skip(7 * DAY)
 
     laptop.resume()
