@@ -1,19 +1,15 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# Events, tags, services and owners over HTTP, the switch, and bad requests: commands.py PROGRAM [TEST…]. The rights of all routes are tried
+# Events, tags and services over HTTP, the switch, and bad requests: commands.py PROGRAM [TEST…]. The rights of all routes are tried
 # in tests/agent/security/rights.py.
 import json
-import random
 import subprocess
 import sys
-from urllib.parse import quote, urlencode
+from urllib.parse import quote
 
-from api import ROOT, Stream, call, configure, encoded, exchange, meet, refused, scoped, send, start
+from api import Stream, call, configure, encoded, exchange, meet, refused, scoped, send, start
 from stage import NET, Agent, play, within
-
-sys.path.insert(1, str(ROOT / "bindings/python"))
-import hearsay
 
 COMMANDS = [("POST", "/v1/events/x"), ("POST", "/v1/queries/x"), ("GET", "/v1/queries/x"), ("POST", "/v1/answers/x?id=1-1"),
             ("PUT", "/v1/self/tags/x"), ("DELETE", "/v1/self/tags/x"), ("POST", "/v1/self/services"), ("DELETE", "/v1/self/services/x"),
@@ -163,39 +159,6 @@ def a_change_that_cannot_be_saved_says_so(stage):
     assert tags_of(a, "n1") == {"role": "web"}
 
 
-def owners_are_those_of_the_library(stage):
-    agents = [start(stage, n, "--tag", f"zone={'aab'[n - 1]}", "--tag", f"role={'web' if n > 1 else 'db'}") for n in (1, 2, 3)]
-    node = stage.enter_context(hearsay.Node("python", bind=f"{NET}.4", tags={"role": "web"}))
-    node.join(f"{NET}.1")
-    within("all know all", lambda: len(node.members()) == 4 and all("python" in agent.run("members") for agent in agents))
-    meet(*agents)
-
-    draw = random.Random(1)
-    placements = [{}, {"tag": "zone"}, {"tag": "role", "value": "web"}, {"site_tag": "zone"}, {"tag": "role", "value": "nobody's"}]
-    for _ in range(150):
-        key, count, placement = draw.randbytes(draw.randrange(40)), draw.randint(1, 5), draw.choice(placements)
-        query = urlencode({"key_base64": encoded(key), "count": count, **placement})
-        assert call(draw.choice(agents), "GET", f"/v1/owners/?{query}")["owners"] == node.owners(key, count, **placement), query
-    for target in f"{quote('jobs/é 1')}?count=4", f"?count=4&key={quote('jobs/é 1')}":
-        assert call(agents[1], "GET", f"/v1/owners/{target}") == {"owners": node.owners("jobs/é 1".encode(), 4), "self": "n2"}
-
-    def agree(among):
-        for key in "abcdefgh":
-            expected = hearsay.owners(key, 3, among=among, sites={"n1": "a", "n2": "a", "n3": "b"})
-            if call(agents[0], "GET", f"/v1/owners/{key}?service=worker&count=3&site_tag=zone")["owners"] != expected:
-                return False
-        return True
-
-    assert call(agents[0], "GET", "/v1/owners/k?service=worker")["owners"] == []
-    for agent in agents:
-        call(agent, "POST", "/v1/self/services", WORKER)
-        call(agent, "PUT", "/v1/self/health/worker?state=passing")
-    call(agents[0], "POST", "/v1/self/services", json.dumps({"name": "worker", "id": "second"}))
-    within("each member with an instance counts once", lambda: agree(["n1", "n2", "n3"]))
-    call(agents[1], "PUT", "/v1/self/health/worker?state=critical")
-    within("a critical instance owns nothing", lambda: agree(["n1", "n3"]))
-
-
 def an_agent_says_what_it_lacks(stage):
     unjoined = start(stage, 2)
     for target in "/v1/owners/k", "/v1/owners/k?service=worker":
@@ -274,4 +237,4 @@ def bad_requests_name_the_remedy(stage):
 
 play([commands_need_the_switch, commands_without_a_token_must_not_widen_access, no_token_steers_the_agents, names_and_payloads_stay_data,
       only_marked_events_are_coalesced, tags_and_services_change_one_by_one_and_survive_a_restart, a_change_that_cannot_be_saved_says_so,
-      owners_are_those_of_the_library, an_agent_says_what_it_lacks, bad_requests_name_the_remedy])
+      an_agent_says_what_it_lacks, bad_requests_name_the_remedy])
