@@ -447,6 +447,52 @@ STORY(serfs_protocol_delivers_a_burst_of_large_events)
     expect(c, send_large_burst(c, 200) == 200, "all arrive");
 }
 
+/* ---- a large event just before a leave ---- */
+
+static void count_unconfirmed_leaves(void *context, struct host *host, const struct hearsay_event *event)
+{
+    tally.failed += event->type == HEARSAY_LEAVE_DONE && event->last_number != 0;
+    count_large_events(context, host, event);
+}
+
+/* The transfer to one member takes 16 s. */
+static void send_slowly_and_leave(struct story *c, span pause)
+{
+    static const struct link slow = {.latency_us = 1000, .bytes_per_second = 32000};
+    static const uint8_t payload[512000];
+
+    listen_with(c, count_unconfirmed_leaves);
+    start(c, 3);
+    advance(c, seconds(10));
+
+    struct host *host = host_of(c, n1);
+    host->link = &slow;
+    host->link_way = WAY_OUT;
+    expect(c, hearsay_send_large_event(host->node, host_now(host), "done", payload, sizeof payload) == HEARSAY_OK, "n1 sends");
+    host_drain(host);
+    advance(c, pause);
+
+    leave(c, n1);
+    expect_told_within(c, seconds(15), n1, HEARSAY_LEAVE_DONE, nobody);
+    switch_off(c, n1);
+    advance(c, seconds(600));
+}
+
+STORY(a_leave_cuts_off_a_slow_large_event)
+{
+    send_slowly_and_leave(c, seconds(0));
+
+    expect(c, tally.received == 0, "n2 does not get the event");
+    expect(c, tally.failed == 0, "the leave does not report that");
+    expect(c, times_told(c, n2, HEARSAY_EVENTS_MISSED, nobody) == 1, "but n2 reports the event as missed");
+}
+
+STORY(a_later_leave_spares_a_slow_large_event)
+{
+    send_slowly_and_leave(c, seconds(60));
+    expect(c, tally.received == 1, "n2 gets the event");
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);
