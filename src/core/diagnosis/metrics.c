@@ -116,9 +116,11 @@ size_t metrics_print(const struct hearsay_node *node, const struct hearsay_probl
                 (uint64_t[]){s.member_queue, s.intent_queue, s.event_queue, s.query_queue});
     /* Prometheus wants seconds, and its linter takes _us_ for microseconds. */
     put_seconds(p, "paused_seconds_total", "seconds of pauses that were not counted against others", (int64_t)c->paused_ms);
+    /* The linker drops these arrays from a program without metrics. Literals would share a section with words that other code uses. */
 #define PUT_COUNTER(field, sentence)                                                                                                       \
     if (&c->field != &c->paused_ms) {                                                                                                      \
-        put_metric(p, &c->field == &c->drop_not_for_us ? "drop_misdirected_total" : #field "_total", sentence, c->field);                  \
+        static const char help[] = sentence;                                                                                               \
+        put_metric(p, &c->field == &c->drop_not_for_us ? "drop_misdirected_total" : #field "_total", help, c->field);                      \
     }
     HEARSAY_COUNTERS(PUT_COUNTER)
     if (store.is_on) {
