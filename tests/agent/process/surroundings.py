@@ -80,8 +80,9 @@ def a_limit_of_few_processes_still_lets_it_store(stage: Stage) -> None:
     stage.work.chmod(0o711)
     program = shutil.copy(sys.argv[1], home)
 
+    environment = ("env", "-u", "HEARSAY_STRICT", "ASAN_OPTIONS=detect_leaks=0")  # the search for leaks needs a further process
     for limit in 4, 1:
-        agent = spawn(stage, "env", "-u", "HEARSAY_STRICT", "setpriv", "--reuid", user, "--regid", user, "--clear-groups", "prlimit",
+        agent = spawn(stage, *environment, "setpriv", "--reuid", user, "--regid", user, "--clear-groups", "prlimit",
                       f"--nproc={limit}", program, "agent", "--bind", "127.0.0.1", "--store", "--data-dir", home / f"data{limit}")
         within("it answers", lambda: agent.poll() is not None or answers("127.0.0.1"))
         hearsay("kv", "put", "key", "value", check=True)
