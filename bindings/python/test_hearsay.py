@@ -252,6 +252,7 @@ class Interpreter(unittest.TestCase):
             until(lambda: len(self.node.members()) == 2)
             asker.send_signal(signal.SIGSTOP)
             try:
+                os.waitpid(asker.pid, os.WUNTRACED)  # its node's thread runs on until the main thread has taken the signal
                 self.node.send_event("done")
                 with self.assertLogs("hearsay", "WARNING") as logs:
                     self.node.close()
