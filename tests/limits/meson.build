@@ -5,10 +5,17 @@ foreach topic : ['clusters', 'events', 'store']
     suite : ['limits', 'ci'], timeout : 300)
 endforeach
 
-test('limits busy link', find_program('sh'), args : ['-c', '"$0" 1 "$1" | grep "narrow links recovers from an outage"', stored, files('busy-link.txt')],
-  suite : ['limits', 'long'], timeout : 300)
-test('limits late verdict', find_program('sh'), args : ['-c', '"$0" 1 "$1" | grep "after the failure of"', stored, files('late-verdict.txt')],
-  suite : ['limits', 'long'], timeout : 300)
+# Stored scenarios, each with the words of the promise that it breaks.
+foreach name, claim : {
+  'busy link' : 'narrow links recovers from an outage',
+  'late verdict' : 'after the failure of',
+  'late verdict without loss' : 'after the failure of',
+  'old address' : 'shows n25 as alive',
+  'recent overwrite' : 'calls its store complete',
+}
+  test('limits ' + name, find_program('sh'), args : ['-c', '"$0" 1 "$1" | grep "$2"', stored, files('-'.join(name.split()) + '.txt'), claim],
+    suite : ['limits', 'long'], timeout : 300)
+endforeach
 
 if mhd_dep.found()
   test('limits vpn job', files('vpn_job.py'), args : program, depends : [program, http_module], timeout : 300, suite : ['limits', 'long'])
