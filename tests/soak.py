@@ -22,6 +22,7 @@ BUILD = Path(os.path.relpath(os.environ.get('HEARSAY_BUILD', Path(__file__).reso
 SEARCH = 'hearsay sim search --threads 1 --seeds {first}..{last}'
 BATCH_LIMIT_S = 1800
 PROGRESS_S = 30
+USUAL_SHARE = 0.55  # of the time; the margin covers the batches that end last
 
 
 @dataclass
@@ -29,26 +30,29 @@ class Check:
     name: str
     command: str  # relative to the build folder
     batch: int    # seeds in one run of the command
-    share: int    # of the time, relative to one topic of stories
+    share: int    # of the time, relative to the other usual or unusual checks
     drawn: int = 0
     finished: int = 0
     failures: int = 0
     spent_s: float = 0
 
+    @property
+    def is_usual(self) -> bool:
+        return '--default-options' in self.command
+
     def takes_longer_than(self, seconds: float) -> bool:
         return self.finished > 0 and self.spent_s * self.batch / self.finished > seconds
 
 
-def usual_clusters(other_shares: int) -> list[Check]:
+def usual_clusters() -> list[Check]:
     """Most people run 3 to 100 nodes with the default options, so those get a little more than half of the time."""
-    tenth = other_shares // 10 + 1
     search = SEARCH + ' --default-options'
     return [
-        Check('usual small', search + ' --nodes 3..12 --duration 240', 20, tenth),
-        Check('usual medium', search + ' --nodes 13..29 --duration 240', 4, 2 * tenth),
-        Check('usual large', search + ' --nodes 30..100 --duration 240', 1, 4 * tenth),
-        Check('usual store', search + ' --store --nodes 3..12 --duration 240', 5, 2 * tenth),
-        Check('usual store large', search + ' --store --nodes 13..100 --duration 120 --writes 2', 1, tenth),
+        Check('usual small', search + ' --nodes 3..12 --duration 240', 20, 1),
+        Check('usual medium', search + ' --nodes 13..29 --duration 240', 4, 2),
+        Check('usual large', search + ' --nodes 30..100 --duration 240', 1, 4),
+        Check('usual store', search + ' --store --nodes 3..12 --duration 240', 5, 2),
+        Check('usual store large', search + ' --store --nodes 13..100 --duration 120 --writes 2', 1, 1),
     ]
 
 
@@ -71,7 +75,7 @@ def all_checks() -> list[Check]:
         *(Check(f'fuzz {name}', f'tests/fuzz/fuzz_{name} --seeds {{first}}..{{last}}', 100, 1) for name in ('clients', 'history', 'members')),
         *stories,
     ]
-    return [*usual_clusters(sum(check.share for check in unusual)), *unusual]
+    return [*usual_clusters(), *unusual]
 
 
 @dataclass
@@ -110,9 +114,18 @@ class Soak:
         self.checks, self.seed = checks, seed
         self.replays: list[str] = []
 
+    def usual_share(self) -> float:
+        spent_s = sum(check.spent_s for check in self.checks)
+        return sum(check.spent_s for check in self.checks if check.is_usual) / spent_s if spent_s > 0 else 0
+
     def draw(self, left_s: float) -> Batch:
-        """Each check runs once. Then, of the idle checks that fit into the time left, the one furthest behind its share comes next."""
-        check = min(self.checks, key=lambda c: (c.drawn > 0, c.takes_longer_than(left_s), c.drawn > c.finished, c.spent_s / c.share))
+        """Each check runs once. Then the usual checks come next if they have had too little time, and otherwise the unusual ones.
+
+        Within that group, it takes the idle check that fits into the time left and is furthest behind its share.
+        """
+        wants_usual = self.usual_share() < USUAL_SHARE
+        check = min(self.checks, key=lambda c: (c.drawn > 0, c.takes_longer_than(left_s), c.is_usual != wants_usual,
+                                                c.drawn > c.finished, c.spent_s / c.share))
         check.drawn += check.batch
         return Batch(check, self.seed + check.drawn - check.batch)
 
@@ -161,7 +174,8 @@ class Soak:
         print(f'\n{"check":24} {"seeds":>8} {"seconds":>8} {"failed":>7}')
         for check in self.checks:
             print(f'{check.name:24} {check.finished:8} {check.spent_s:8.0f} {check.failures:7}')
-        print(f'\nsoak: {self.totals()}', *self.replays, sep='\n  again: ')
+        print(f'\nThe usual clusters had {100 * self.usual_share():.0f} % of the time.')
+        print(f'soak: {self.totals()}', *self.replays, sep='\n  again: ')
 
 
 def main() -> int:

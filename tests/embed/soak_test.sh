@@ -28,3 +28,18 @@ has_line out '12 seeds in 3 of 3 checks, 2 failed' || fail 'the run ends at a fa
 "$soak" 0 --only sound >out 2>&1 || fail 'a second run fails'
 [ -z "$(sort seeds | uniq -d)" ] || fail 'a seed is drawn twice'
 ! "$soak" 0 --only typo >out 2>&1 || fail 'a run without checks passes'
+
+# An hour on two cores in virtual time, in which the histories take far more than their share.
+PYTHONPATH=$1/tests python3 -B - <<'END' || fail 'the usual clusters do not get a little more than half of the time'
+import soak
+
+run, left_s = soak.Soak(soak.all_checks(), 1), 7200
+while left_s > 0:
+    batch = run.draw(left_s)
+    batch.took_s = 1100 if batch.check.name == 'histories' else 5
+    run.record(batch)
+    left_s -= batch.took_s
+
+share = sum(check.spent_s for check in run.checks if check.name.startswith('usual')) / 7200
+assert 0.5 < share < 0.6, share
+END
