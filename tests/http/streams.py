@@ -50,7 +50,10 @@ def a_scoped_token_follows_one_name_and_resumes(stage):
     refused(403, "'follow:deploy'", b, "GET", "/v1/events/deploy", token="sender")
     refused(403, "'event:deploy'", b, "POST", "/v1/events/deploy", token="follower")
 
+    earlier = Stream(b, "/v1/events/deploy", "follower")
     call(b, "POST", "/v1/events/deploy", "before", token="sender")
+    assert earlier.next_payload() == b"before"  # the 200 may come before the event is delivered, even on the same agent
+
     stream = Stream(b, "/v1/events/deploy", "follower")
     first_id = stream.read_fields()["id"]
     for name in "deploy2", "Deploy", "deploy/x":
