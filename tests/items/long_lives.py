@@ -29,7 +29,7 @@ class Host(Agent):
         file = self.stage.work / name
         file.write_text("content")
         self.call("send", str(file), *flags)  # it fails for a failed install, so the tests check the outcome
-        assert f"Received item: {name}" in self.log.read_text()
+        self.await_log(f"Received item: {name}")
 
     def remember(self, count: int, sent_s: float) -> None:
         """Adds expired items that this host never had."""

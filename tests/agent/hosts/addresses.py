@@ -89,7 +89,7 @@ def without_a_record_the_cluster_remembers(lab):
     with unseen_by(w):
         a.restart()
     await_record(a, "203.0.113.2")
-    assert a.logged("to 203.0.113.2, because the cluster lists its name there") == 1
+    within("it logs one move", lambda: a.logged("to 203.0.113.2, because the cluster lists its name there") == 1)
     throughout(BEYOND_PATIENCE_S, "it stays", lambda: a.runs() and w.members().get("a") == "203.0.113.2")
     expect_no_departure(w)
 
@@ -245,7 +245,7 @@ def hosts_in_different_homes_move_to_their_overlay(lab):
     expect_cluster({w: "100.64.0.9", **homes})
     for machine, address in homes.items():
         await_record(machine, address)
-        assert machine.logged(f"to {address}, because no member has reached the former one") == 1
+        within("it logs one move", lambda: machine.logged(f"to {address}, because no member has reached the former one") == 1)
 
     assert own_address(machine.restart()) == address
     expect_cluster({w: "100.64.0.9", **homes})

@@ -89,7 +89,8 @@ def stored_names_are_bounded_and_spare_the_living(lab):
     a.start_with_data(*join("192.168.1.4"), node="a2")
     within("a has left", lambda: "a" in w.members("left") and "a" not in names_on_disk(a))
     assert names_on_disk(a) == ["w", *(f"x{i}" for i in (*range(6), *range(93, 100))), "a2"]
-    assert "w" in a.members() and "b" in w.members("failed") and a.logged("now counts as left") == 1
+    within("it logs one leave", lambda: a.logged("now counts as left") == 1)
+    assert "w" in a.members() and "b" in w.members("failed")
 
 
 def former_names_are_dropped_after_two_minutes(lab):
