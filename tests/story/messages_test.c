@@ -399,6 +399,40 @@ STORY(a_seed_that_restarts_and_joins_nobody_is_noticed)
     }
 }
 
+/* The new process refutes what was said about the old one. Its claim is then the newest, so nobody has a reason to correct it. */
+static void restart_a_silent_seed(struct story *c, unsigned count)
+{
+    start(c, count);
+    for (unsigned silent_ms = 500; silent_ms <= 6000; silent_ms += 500) {
+        advance(c, seconds(20));
+        switch_off(c, n1);
+        advance(c, ms(silent_ms));
+        restart(c, n1);
+        expect_converged_within(c, seconds(10));
+    }
+}
+
+STORY(a_seed_that_restarts_under_suspicion_finds_its_only_member)
+{
+    restart_a_silent_seed(c, 2);
+}
+
+STORY(a_seed_that_restarts_under_suspicion_finds_its_members)
+{
+    restart_a_silent_seed(c, 5);
+}
+
+STORY(a_seed_that_restarts_during_the_gossip_about_it_finds_its_members)
+{
+    start(c, 3);
+    for (unsigned times = 0; times < 300; times++) {
+        crash(c, n1);
+        restart(c, n1);
+        expect_converged_within(c, seconds(10));
+        advance(c, ms(50));
+    }
+}
+
 STORY(a_member_that_was_away_learns_of_a_restart_and_a_cut_is_none)
 {
     start(c, 5);
