@@ -8,7 +8,7 @@
 build=$1
 
 container_open
-"$(dirname "$0")/../lib/stage.sh" "$build" "$root" || fail 'meson install'
+"$(dirname "$0")/../lib/install.sh" "$build" "$root" || fail 'meson install'
 unit=$(cd "$root" && find usr/local/lib/systemd usr/lib/systemd lib/systemd -name hearsay.service 2>/dev/null | head -n 1)
 [ -n "$unit" ] || fail 'no unit was installed'
 mkdir -p "$root/etc/systemd/system/hearsay.service.d" # 30 s are too long for a test

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Installs a build below a folder: stage.sh BUILD FOLDER. It keeps Meson's list of the files that the user has installed.
+# Installs a build below a folder: install.sh BUILD FOLDER. It keeps Meson's list of the files that the user has installed.
 # Every `meson install` replaces that list, and `ninja uninstall` removes only what it names.
 set -eu
 list=$1/meson-logs/install-log.txt
