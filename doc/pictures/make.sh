@@ -15,7 +15,7 @@ for picture; do
         printf '%s\n' "$svg" >race.svg
         ;;
     plots) sed -n 's/^hearsay \(sim spread .* --plot \(spread\|growth\)\.svg\)$/\1/p' ./*.md | xargs -L 1 "$program" >/dev/null ;;
-    page) PYTHONPATH=../tests/agent HEARSAY_SHOTS=. pictures/page.py "$program" ;;
+    page) PYTHONPATH=../tests/lib HEARSAY_SHOTS=. pictures/page.py "$program" ;;
     *)
         echo "there is no picture '$picture': choose race, plots or page" >&2
         exit 2

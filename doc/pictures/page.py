@@ -1,7 +1,7 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# Takes the picture of the agent's page: page.py PROGRAM. Seven real agents meet, and one is killed. It uses the helpers of tests/agent, and
+# Takes the picture of the agent's page: page.py PROGRAM. Seven real agents meet, and one is killed. It uses the helpers of tests/lib, and
 # writes page.png into the folder that HEARSAY_SHOTS names.
 import signal
 import subprocess

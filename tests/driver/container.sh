@@ -4,7 +4,7 @@
 # `container_boot`; then `inside COMMAND…` runs there. Where that cannot be done the test skips itself. Everything is gone when the script ends.
 # shellcheck shell=sh
 AGENT=none
-. "$(dirname "$0")/../agent/lib.sh"
+. "$(dirname "$0")/../lib/stage.sh"
 . "$(dirname "$0")/../agent/overlay_lib.sh"
 
 container_close() {

@@ -5,7 +5,7 @@
 set -u
 one_call=$1 own_loop=$2 epoll=$3 store=$4 sources=$5
 folder=$(mktemp -d) || exit 1
-net=127.$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1)) # nobody else's addresses, as everybody uses port 7946: see tests/agent/lib.sh
+net=127.$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1)) # nobody else's addresses, as everybody uses port 7946: see tests/lib/stage.sh
 a=$net.1 b=$net.2 c=127.0.0.1:0
 
 finish()

@@ -3,8 +3,8 @@
 #
 # ./dev on a system without apt, with a tiny project in place of hearsay: dev_test.sh ROOT. It lists missing libraries, goes on if they are
 # there, and builds and installs the program even if a test does not compile or lacks a library.
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../agent/lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../lib/stage.sh"
 cp "$1/dev" "$work/"
 cd "$work" || exit 1
 mkdir bin nothing

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: MIT
 #
 # ./dev soak draws fresh seeds, continues after a failure or a crash, and prints their replays. Its programs are mocks: soak_test.sh ROOT.
-# shellcheck source=tests/agent/lib.sh
+# shellcheck source=tests/lib/stage.sh
 # shellcheck disable=SC2016 # the mocks expand their own variables
-. "$(dirname "$0")/../agent/lib.sh"
+. "$(dirname "$0")/../lib/stage.sh"
 soak=$1/tests/soak.py
 cd "$work" || exit 1
 mkdir -p build/tests/story build/tests/repair

@@ -5,7 +5,7 @@
 # them, and how refusals are explained. Skips itself where there is no Alertmanager.
 HEARSAY=$1
 AGENT="$1 agent"
-. "$(dirname "$0")/own_net.sh"
+. "$(dirname "$0")/../lib/own_net.sh"
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/doctor_lib.sh"
 

@@ -6,7 +6,7 @@
 # have them.
 AGENT="$1 agent"
 HEARSAY=$1
-. "$(dirname "$0")/own_net.sh"
+. "$(dirname "$0")/../lib/own_net.sh"
 if [ -z "${HEARSAY_OWN_NAMES:-}" ]; then
     unshare -m true 2>/dev/null || { echo "skipped: no mount namespaces here"; exit 77; }
     exec unshare -m env HEARSAY_OWN_NAMES=1 HEARSAY_OWN_NET=2 sh "$0" "$@"

@@ -4,7 +4,7 @@
 # hearsay doctor: each trouble is made with real processes and firewall rules in a network of its own, and the doctor must name it.
 AGENT="$1 agent"
 HEARSAY=$1
-. "$(dirname "$0")/own_net.sh"
+. "$(dirname "$0")/../lib/own_net.sh"
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/doctor_lib.sh"
 

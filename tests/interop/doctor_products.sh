@@ -8,8 +8,8 @@ if [ -z "${HEARSAY_OWN_MOUNTS:-}" ]; then
     unshare -m true 2>/dev/null || { echo 'skipped: no mount namespaces here' && exit 77; }
     exec unshare -m env HEARSAY_OWN_MOUNTS=1 sh "$0" "$@"
 fi
-# shellcheck source=tests/interop/own_net.sh
-. "$(dirname "$0")/own_net.sh"
+# shellcheck source=tests/lib/own_net.sh
+. "$(dirname "$0")/../lib/own_net.sh"
 # shellcheck source=tests/interop/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/interop/doctor_lib.sh

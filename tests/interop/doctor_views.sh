@@ -6,7 +6,7 @@
 AGENT="$1 agent"
 HEARSAY=$1
 shifted_clock=$2
-. "$(dirname "$0")/own_net.sh"
+. "$(dirname "$0")/../lib/own_net.sh"
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/doctor_lib.sh"
 

@@ -5,7 +5,7 @@
 # events, keys, crashes and leaves. Debian has neither; packaging/peers.sh installs them where it can.
 AGENT="$1 agent"
 HEARSAY=$1
-. "$(dirname "$0")/../agent/lib.sh"
+. "$(dirname "$0")/../lib/stage.sh"
 PATH=$PATH:$("$(dirname "$0")/../../packaging/peers.sh" where)/bin
 
 command -v consul >/dev/null && command -v nomad >/dev/null || {

@@ -5,8 +5,8 @@
 # For interop: agents of either kind under one word. ours NAME NUMBER FLAGS…, theirs NAME NUMBER FLAGS…; hearing an event is asked of the event log
 # or of serf's log, by the name of the agent.
 
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../agent/lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../lib/stage.sh"
 need_serf
 
 ours() {

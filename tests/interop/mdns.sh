@@ -4,7 +4,7 @@
 # Agents that have only a name to --discover by find each other by multicast DNS: ours find Serf's, Serf's find ours, and who has another name
 # stays alone. In a network of its own, whose loopback can multicast.
 AGENT=$1
-. "$(dirname "$0")/own_net.sh"
+. "$(dirname "$0")/../lib/own_net.sh"
 . "$(dirname "$0")/lib.sh"
 
 { ip link set lo multicast on && ip route add 224.0.0.0/4 dev lo && ip -6 route add multicast ff00::/8 dev lo table local; } 2>/dev/null ||

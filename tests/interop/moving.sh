@@ -9,7 +9,7 @@ if [ -z "${HEARSAY_OWN_NET:-}" ]; then
     exec unshare -n env HEARSAY_OWN_NET=1 sh "$0" "$@"
 fi
 AGENT="$1 agent"
-. "$(dirname "$0")/../agent/lib.sh"
+. "$(dirname "$0")/../lib/stage.sh"
 
 ip link set lo up
 unshare -n sleep 3600 &

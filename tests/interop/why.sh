@@ -4,7 +4,7 @@
 # hearsay why over a whole cluster: each trouble is made with real processes and must be told in the sentence that fits it.
 AGENT="$1 agent"
 HEARSAY=$1
-. "$(dirname "$0")/own_net.sh"
+. "$(dirname "$0")/../lib/own_net.sh"
 . "$(dirname "$0")/lib.sh"
 
 # why CODE PATTERN NAME [FLAGS…]: as h1 has it told

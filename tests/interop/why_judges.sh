@@ -5,7 +5,7 @@
 # claimed twice, an address that another cluster got. Each is made with real processes.
 AGENT="$1 agent"
 HEARSAY=$1
-. "$(dirname "$0")/own_net.sh"
+. "$(dirname "$0")/../lib/own_net.sh"
 . "$(dirname "$0")/lib.sh"
 
 # why NUMBER PATTERN NAME: as the agent at NUMBER has it told

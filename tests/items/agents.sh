@@ -5,8 +5,8 @@
 # shellcheck disable=SC2016 # handlers expand their variables themselves
 HEARSAY=$1
 AGENT="$1 agent"
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../agent/lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../lib/stage.sh"
 export HEARSAY_RPC_ADDR="$net.1:7373" work
 key=$("$HEARSAY" keygen)
 

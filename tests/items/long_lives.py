@@ -11,7 +11,7 @@ import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "agent"))
+sys.path.insert(1, f"{sys.path[0]}/../lib")
 from stage import Agent, Stage, play_side_by_side, within
 
 REMEMBERED_MAX = 2816

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: MIT
 #
 # The transaction relay passes on what is signed, and nothing else: relay.sh RELAY
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../agent/lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../lib/stage.sh"
 
 [ "$(wc -l <"$(dirname "$0")/../../examples/relay.c")" -lt 200 ] || fail "the example has grown too long"
 "$1" b "$net.2" </dev/null >"$work/b.log" &

@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 AGENT_TESTS = Path(__file__).resolve().parents[1] / "agent"
-sys.path[0] = str(AGENT_TESTS / "hosts")
+sys.path.insert(1, f"{sys.path[0]}/../lib")
 from lab import Lab, Machine, play, throughout, within
 
 

@@ -7,9 +7,8 @@
 #     tests/limits/vpn_job.py build/hearsay [TEST]
 import signal
 import sys
-from pathlib import Path
 
-sys.path[0] = str(Path(__file__).resolve().parents[1] / "agent/hosts")
+sys.path.insert(1, f"{sys.path[0]}/../lib")
 from lab import Lab, Machine, play, throughout, within
 
 VPN_ADDRESS = "100.64.0.1"

@@ -7,8 +7,8 @@
 # shellcheck disable=SC2016 # backticks of Markdown
 program=$(realpath "$1") root=$(realpath "$2")
 AGENT="$program agent"
-# shellcheck source=tests/agent/lib.sh
-. "$root/tests/agent/lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$root/tests/lib/stage.sh"
 need_serf
 command -v dig >/dev/null || skip 'dig is not installed'
 mkdir "$work/bin" && ln -s "$program" "$work/bin/hearsay" && cd "$work" || exit 1

@@ -6,8 +6,8 @@
 program=$(realpath "$1") page=$(realpath "$2") mode=${3:-}
 # shellcheck disable=SC2034
 AGENT="$program agent"
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../agent/lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../lib/stage.sh"
 
 start n1 1 --store --dns-addr "$net.1:8600" --http-addr "$net.1:7380" --http-metrics hearsay,serf,memberlist
 started n1

@@ -5,8 +5,8 @@
 # pause between its commands, and must print the block of text that follows it. Between blocks, where a reader pauses, the test waits until
 # the agents agree, and for the command in a comment <!-- needs: COMMAND -->. .ci/fresh.sh runs the blocks with ./dev.
 program=$(realpath "$1") page=$(realpath "$2")
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../agent/lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../lib/stage.sh"
 mkdir "$work/build" && ln -s "$program" "$work/build/hearsay" && cd "$work" || exit 1
 export HEARSAY_RPC_ADDR="$net.1"
 # shellcheck disable=SC2317 # the page calls it; a failure shows the logs in this folder

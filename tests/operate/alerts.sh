@@ -5,7 +5,7 @@
 # trouble, and Prometheus watches them with the shipped rules, whose times are cut to seconds.
 AGENT="$1 agent"
 HEARSAY=$1
-. "$(dirname "$0")/../agent/lib.sh"
+. "$(dirname "$0")/../lib/stage.sh"
 . "$(dirname "$0")/../agent/http_lib.sh"
 need_http "$1"
 for command in prometheus curl; do

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # The files that we ship work with the defaults of Prometheus and systemd, and with the SQLite of RHEL 9: defaults.sh SOURCE
-. "$(dirname "$0")/../agent/lib.sh"
+. "$(dirname "$0")/../lib/stage.sh"
 source=$1
 
 # A rate needs two samples, and Prometheus scrapes once a minute.

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: MIT
 #
 # inspect and doctor find out that a cluster uses the transport of Loki, Mimir and Tempo: dskit.sh PROGRAM.
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../agent/lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../lib/stage.sh"
 
 python3 "$(dirname "$0")/dskit.py" "$net.1" 120 loki >"$work/mock.log" 2>&1 &
 within 'the mock listens' has_line "$work/mock.log" listening

@@ -5,7 +5,7 @@
 # Everything is gone when the script ends. The script must call `hosts_alone "$0" "$@"` first.
 # shellcheck shell=sh
 AGENT=none
-. "$(dirname "$0")/../agent/lib.sh"
+. "$(dirname "$0")/../lib/stage.sh"
 . "$(dirname "$0")/../agent/overlay_lib.sh"
 
 # Starts the script again in network and mount namespaces of its own, so that nothing it makes is seen outside or left over.

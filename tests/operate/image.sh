@@ -4,8 +4,8 @@
 # Builds the Containerfile on a base made of Debian's packages, and runs it. It is no part of ./dev test, since it downloads packages and
 # compiles everything. It needs root, and Debian's mmdebstrap and buildah. BASE_TAR names a base that is made already; BUILDTYPE=plain
 # compiles faster. tests/kubernetes has the manifests' tests.
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../agent/lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../lib/stage.sh"
 cd "$(dirname "$0")/../.." || exit 1
 
 need() {

@@ -4,10 +4,10 @@
 # Configuration folders, secrets, tokens and tags as an administrator handles them: settings.sh PROGRAM.
 AGENT="$1 agent"
 HEARSAY=$1
-# shellcheck source=tests/interop/own_net.sh
-. "$(dirname "$0")/../interop/own_net.sh"
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../agent/lib.sh"
+# shellcheck source=tests/lib/own_net.sh
+. "$(dirname "$0")/../lib/own_net.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../lib/stage.sh"
 # shellcheck source=tests/agent/http_lib.sh
 . "$(dirname "$0")/../agent/http_lib.sh"
 export HEARSAY_RPC_ADDR="$net.1"

@@ -7,8 +7,8 @@ program=$1
 # shellcheck disable=SC2034
 AGENT="$program agent"
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
-# shellcheck source=tests/agent/lib.sh
-. "$here/../agent/lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$here/../lib/stage.sh"
 
 # refuse PATTERN WHAT COMMAND…
 refuse() {

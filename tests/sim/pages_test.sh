@@ -7,8 +7,8 @@
 program=$(realpath "$1") root=$(realpath "$2")
 # shellcheck disable=SC2034
 AGENT="$program agent"
-# shellcheck source=tests/agent/lib.sh
-. "$root/tests/agent/lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$root/tests/lib/stage.sh"
 mkdir "$work/bin" && ln -s "$program" "$work/bin/hearsay" && cd "$work" || exit 1
 export PATH="$work/bin:$PATH" HEARSAY_RPC_ADDR="$net.1:7373" HEARSAY_BUILD="${program%/*}"
 

@@ -12,7 +12,7 @@ import time
 from http.client import HTTPConnection, HTTPResponse
 from pathlib import Path
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from stage import NET, PATIENCE_S, Agent, Stage, play, within
 
 OWN, CONSUL = 7380, 8500

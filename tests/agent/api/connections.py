@@ -7,7 +7,7 @@ import socket
 import sys
 from http.client import HTTPResponse
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from clients import CONSUL, IP, OWN, agent, ask, get, read_until, send
 from stage import Stage, play
 

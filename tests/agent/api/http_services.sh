@@ -4,7 +4,7 @@
 # Services over HTTP: names, instances, filters, a read that waits for a change, a stream, and what is refused.
 AGENT="$1 agent"
 HEARSAY=$1
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 . "$(dirname "$0")/../kv_lib.sh"
 . "$(dirname "$0")/../http_lib.sh"
 need_http "$1"

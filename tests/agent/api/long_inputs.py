@@ -13,7 +13,7 @@ import time
 from functools import lru_cache
 from typing import Callable, Iterator
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from clients import CONSUL, HANDSHAKE, IP, RPC, agent, ask, encode, pack, read_until, rpc, send
 from stage import PATIENCE_S, Stage, play
 

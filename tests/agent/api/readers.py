@@ -21,7 +21,7 @@ from contextlib import closing, suppress
 from http.client import HTTPConnection
 from typing import Any, Iterable
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from clients import CONSUL, DNS, HANDSHAKE, IP, OWN, PEER, RPC, agent, ask, dns_question, encode, get, pack, read_until, rpc, send
 from pings import (IS_LONG, READERS, SENDER, alive, call, gossip, hold_nobody_up, peak_mib, ping_ms, read_the_catalog, report,
                    worst_ping_during, worst_ping_ms)

@@ -9,7 +9,7 @@ import signal
 import subprocess
 import sys
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from stage import DIRECT, NET, Agent, Stage, play, within
 
 OLD = os.environ.get("HEARSAY_OLD", "")

@@ -3,9 +3,9 @@
 #
 # Twenty agents, three with a broken link: n1 is cut off, n2 and n3 hear the others but are heard by nobody. Nobody declares a healthy one
 # failed: neither the healthy ones, nor the three.
-. "$(dirname "$0")/../../interop/own_net.sh"
+. "$(dirname "$0")/../../lib/own_net.sh"
 AGENT="$1 agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 
 healthy='n([4-9]|1[0-9]|20)'
 

@@ -6,8 +6,8 @@
 program=$(realpath "$1") page=$(realpath "$2")
 reference=$(dirname "$page")/reference/cluster.md
 AGENT="$program agent"
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../../lib/stage.sh"
 cd "$work" || exit 1
 umask 077
 profile=lan

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: MIT
 #
 # An agent that is cut off says so to whoever watches it, and the others do not; when it is back, it is ready again.
-. "$(dirname "$0")/../../interop/own_net.sh"
+. "$(dirname "$0")/../../lib/own_net.sh"
 AGENT="$1 agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 . "$(dirname "$0")/../http_lib.sh"
 need_http "$1"
 

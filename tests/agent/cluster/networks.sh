@@ -3,11 +3,11 @@
 #
 # Real agents without UDP: queries, writes and verdicts travel over TCP. A join that a balancer leads back to the agent fails.
 # shellcheck source=/dev/null
-. "$(dirname "$0")/../../interop/own_net.sh"
+. "$(dirname "$0")/../../lib/own_net.sh"
 hearsay=$1
 AGENT="$1 agent"
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../../lib/stage.sh"
 
 counts() { # NUMBER STATUS COUNT
     [ "$("$hearsay" members --rpc-addr "$net.$1:7373" --status "$2" | grep -c '^n[0-9]')" -eq "$3" ]

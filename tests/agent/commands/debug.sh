@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # hearsay debug writes an archive that tar unpacks. It has every member's documents and no secret, and it names silent members.
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 HEARSAY=$1
 AGENT="$HEARSAY agent"
 key=$("$HEARSAY" keygen)

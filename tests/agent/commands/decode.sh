@@ -6,7 +6,7 @@
 HEARSAY=$1
 AGENT="$HEARSAY agent"
 vectors=$(dirname "$0")/../../wire/vectors
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 
 # decodes CODE PATTERN FLAGS… <INPUT
 decodes() {

@@ -6,7 +6,7 @@ import json
 import signal
 import sys
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from stage import NET, Agent, Stage, play_side_by_side, within
 
 

@@ -4,7 +4,7 @@
 # hearsay top: once for scripts, and in a terminal with keys; strangers' tags do not steer it, and the terminal is put back.
 AGENT="$1 agent"
 HEARSAY=$1
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 
 once() { # FLAGS…
     "$HEARSAY" top --once --rpc-addr "$net.1:7373" "$@" >"$work/out" 2>&1

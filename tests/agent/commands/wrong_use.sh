@@ -3,7 +3,7 @@
 #
 # What a user can get wrong: one line on stderr that names the thing, and the right exit code.
 AGENT=$1
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 
 # wrong CODE PATTERN FLAGS…
 wrong() {

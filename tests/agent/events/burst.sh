@@ -4,7 +4,7 @@
 # Thousands of user events at once: another agent hears all of them in their order; and one that did not run meanwhile says how many it never heard.
 HEARSAY=$1
 AGENT="$HEARSAY agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 
 # send FIRST LAST: over one connection, without waiting for answers. Maps and texts of MessagePack as Serf's RPC has them; every request has number 7.
 send() {

@@ -4,7 +4,7 @@
 # Event handlers with real scripts: they find in environment and input what Serf's agent gives them; and scripts that hang, fork,
 # flood, die or do not read do no harm to the agent.
 AGENT=$1
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 need_serf
 
 # What a script is told, one file per event.

@@ -5,7 +5,7 @@
 # store is asked too; the command says how many hear of it; and Serf has nothing to complain about.
 HEARSAY=$1
 AGENT="$1 agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 . "$(dirname "$0")/../kv_lib.sh"
 need_serf
 head -c 32 /dev/urandom | base64 >"$work/key"

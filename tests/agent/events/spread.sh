@@ -5,7 +5,7 @@
 # and that is seen; and how well the others are is known to whoever looks.
 AGENT="$1 agent"
 HEARSAY=$1
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 . "$(dirname "$0")/../http_lib.sh"
 need_http "$1"
 command -v python3 >/dev/null || { echo 'skipped: no python3'; exit 77; }

@@ -14,11 +14,9 @@ import sys
 import uuid
 from contextlib import closing
 
+from aged_clock import AGENT_FLAGS, DAY, MINUTE, AgedClock
 from lab import PATIENCE_S, PROGRAM, Machine, within
 from member_list import socket_beside
-
-sys.path.insert(1, f"{sys.path[0]}/../../lib")
-from aged_clock import AGENT_FLAGS, DAY, MINUTE, AgedClock
 
 BUSY_MACHINE = {"cpu-starved", "frozen", "slow"}
 

@@ -7,6 +7,7 @@ import json
 import shutil
 import sys
 
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from addresses import in_both, join
 from lab import play, throughout, within
 from twins import restart_at

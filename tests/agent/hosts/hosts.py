@@ -3,6 +3,9 @@
 #
 # Ordinary hosts: several addresses, overlays, containers, and restarts without the cluster. These tests mostly wait, so they run side by
 # side. With --long come the slow setups, and each setup again beside an agent of Serf.
+import sys
+
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 import addresses
 import containers
 import survivor

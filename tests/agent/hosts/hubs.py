@@ -10,6 +10,7 @@ import shutil
 import signal
 import sys
 
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from lab import PROGRAM, Machine, play, within
 
 HERE = sys.path[0]

@@ -4,8 +4,10 @@
 # Real agents live through a year with the default retentions, and so cross every point at which they forget something. After each absence
 # all must agree again, as doc/guarantees.md promises. Stories that end with a cluster apart run beside the year.
 import signal
+import sys
 import time
 
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from aging import World, expect, expect_group, new_key
 from aged_clock import DAY, HOUR, MINUTE
 from lab import PATIENCE_S, play, throughout, within

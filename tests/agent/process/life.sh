@@ -3,7 +3,7 @@
 #
 # Signals, reloading, and what survives a restart: snapshot, address book, tags file.
 AGENT=$1
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 need_serf
 
 ready() {

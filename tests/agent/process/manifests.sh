@@ -6,8 +6,8 @@
 AGENT="$1 agent"
 HEARSAY=$1
 packaging=$2
-. "$(dirname "$0")/../../interop/own_net.sh"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/own_net.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 pods=10.42.0 # pods have addresses of their own, or answers would come from 127.0.0.1
 ip addr add $pods.1/24 dev lo && ip addr add $pods.2/24 dev lo && ip addr add fd00:42::1/64 dev lo || fail "addresses of pods"
 manifest=$packaging/kubernetes/cluster.yaml

@@ -5,7 +5,7 @@
 # runs while its service goes away is stopped with all that it started, even if it does not want to.
 HEARSAY=$1
 AGENT="$HEARSAY agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 unshare -fp --mount-proc true 2>/dev/null || { echo "skipped: no process namespaces here"; exit 77; }
 
 answers() {

@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: MIT
 #
 # hearsay reload and --auto-reload, with files that are replaced as the kubelet does it: settings, tokens, and the key of the cluster.
-# shellcheck disable=SC2034,SC2154 # lib.sh's variables
+# shellcheck disable=SC2034,SC2154 # stage.sh's variables
 AGENT="$1 agent"
 HEARSAY=$1
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../../lib/stage.sh"
 umask 077
 
 # publish NUMBER FILE CONTENT: the agent's folder is a link, which moves to a changed copy

@@ -11,7 +11,7 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from stage import Agent, Stage, play_side_by_side, within
 
 PROGRAM = os.path.abspath(sys.argv[1])

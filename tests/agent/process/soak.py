@@ -21,7 +21,7 @@ import time
 from pathlib import Path
 from typing import Callable
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from stage import NET, Agent, Stage, play, within
 
 LOAD_S = float(os.environ.get("SOAK_S", 600 if os.environ.get("HEARSAY_LONG") else 10))

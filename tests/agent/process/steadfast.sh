@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: MIT
 #
 # An agent syncs no file on its loop, follows its address after the kernel's news overflowed, and begins no check while it stops.
-# shellcheck source=tests/interop/own_net.sh
-. "$(dirname "$0")/../../interop/own_net.sh"
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/lib/own_net.sh
+. "$(dirname "$0")/../../lib/own_net.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../../lib/stage.sh"
 program=$1
 patience_s=30
 

@@ -7,7 +7,7 @@ import shutil
 import subprocess
 import sys
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from own_host import enter, hearsay, mount
 from stage import Agent, Stage, play_side_by_side, within
 

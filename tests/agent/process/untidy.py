@@ -20,7 +20,7 @@ import sys
 import time
 from contextlib import suppress
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from stage import NET, Agent, Stage, play, within
 
 SEED = int(os.environ.get("UNTIDY_SEED", 1))

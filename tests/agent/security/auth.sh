@@ -3,7 +3,7 @@
 #
 # Secrets: tokens and keys from files, wrong ones refused, nothing of them in argv or the log.
 AGENT=$1
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 need_serf
 key=$(serf keygen)
 printf '%s\n' "$key" >"$work/key"

@@ -3,9 +3,9 @@
 #
 # DNS beyond loopback, in a network of its own: a loud warning, no more bytes by UDP than were asked, all of them by TCP, and with the cookie from
 # there by UDP too.
-. "$(dirname "$0")/../../interop/own_net.sh"
+. "$(dirname "$0")/../../lib/own_net.sh"
 AGENT="$1 agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 . "$(dirname "$0")/../kv_lib.sh"
 command -v dig >/dev/null || { echo 'skipped: dig is not installed (bind9-dnsutils)'; exit 77; }
 

@@ -5,7 +5,7 @@
 # still has it after a restart, and the command warns of those who will not.
 HEARSAY=$1
 AGENT="$HEARSAY agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 
 keys() { # FROM WORD…: standard output into $work/keys, the rest into $work/warnings
     from=$1

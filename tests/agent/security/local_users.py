@@ -8,7 +8,7 @@ import os
 import signal
 import sys
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from stage import NET, Agent, play, within
 
 PROGRAM = os.path.realpath(sys.argv[1])

@@ -10,7 +10,7 @@ import signal
 import sys
 from pathlib import Path
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from stage import Agent, Stage, play_side_by_side, within
 
 SAMPLE = Path(sys.path[0]).parent / "samples/keyring.replaced"

@@ -3,11 +3,11 @@
 #
 # Follows both ways of the manual to shut a host out: shut_out.sh PROGRAM. The host never gets the new key, and no later write, even
 # after a restart. The hosts share one network namespace, so the page's firewall rule there stands on every member.
-. "$(dirname "$0")/../../interop/own_net.sh"
+. "$(dirname "$0")/../../lib/own_net.sh"
 hearsay=$(realpath "$1")
 AGENT="$hearsay agent"
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../../lib/stage.sh"
 page=$(dirname "$0")/../../../doc/reference/security.md
 
 on() { # NUMBER COMMAND…

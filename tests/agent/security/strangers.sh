@@ -5,7 +5,7 @@
 # agent, and it opens no more files than its limits allow.
 AGENT="$1 agent"
 hold=$2
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 need_serf
 
 start d1 1

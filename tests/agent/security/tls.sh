@@ -3,8 +3,8 @@
 #
 # Certificates and keys that are not what they should be: the agent does not start, and names the file and the cause.
 AGENT="$1 agent"
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../../lib/stage.sh"
 command -v openssl >/dev/null || skip 'openssl is not installed'
 ls /usr/lib/*/faketime/libfaketime.so.1 >/dev/null 2>&1 || skip 'libfaketime is not installed'
 

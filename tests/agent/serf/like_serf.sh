@@ -4,8 +4,8 @@
 # What scripts and deployments of Serf rely on: its signals, its keys, and how it writes the keyring and the tags.
 HEARSAY=$1
 AGENT="$HEARSAY agent"
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../../lib/stage.sh"
 
 on() {
     command=$1

@@ -4,7 +4,7 @@
 # migrate-check: what differs is listed, what is wrong is named with file and line; and Serf's own agent takes a file with every key that ours takes.
 PROGRAM=$1
 AGENT="$PROGRAM agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 
 check() { # CODE FILE…
     wanted=$1

@@ -3,7 +3,7 @@
 #
 # Debian's serf command drives our agents, unchanged, and a Serf agent is in the cluster.
 AGENT=$1
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 need_serf
 rpc=-rpc-addr=$net.1:7373
 

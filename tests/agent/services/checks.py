@@ -21,7 +21,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any, Optional
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from stage import NET, Agent, Stage, play, within
 
 FAKETIME = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")  # its command fails if a killed process once had the same id

@@ -3,7 +3,7 @@
 #
 # DNS of the agent, asked by dig and through dnsmasq: nodes as they come and go, other zones, TCP, garbage and crowds, wrong settings.
 AGENT="$1 agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 command -v dig >/dev/null || { echo 'skipped: dig is not installed (bind9-dnsutils)'; exit 77; }
 
 server="@$net.1 -p 8600"

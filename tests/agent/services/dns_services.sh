@@ -5,7 +5,7 @@
 # node dies; answers too large for UDP come by TCP; other domains and times to live; the figures of it all.
 HEARSAY=$1
 AGENT="$1 agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 command -v dig >/dev/null || { echo 'skipped: dig is not installed (bind9-dnsutils)'; exit 77; }
 
 answers() { # PATTERN DIG-ARGUMENTS…: what dig shows, blanks made one

@@ -12,7 +12,7 @@ from contextlib import closing
 from http.client import HTTPConnection
 from typing import Any, Callable
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from clients import CONSUL, DNS, HANDSHAKE, IP, OWN, PEER, RPC, agent, ask, dns_question, get, pack, read_until, rpc, send
 from pings import (IS_LONG, SENDER, alive, call, cpu_ms, gossip, hold_nobody_up, read_the_catalog, report, worst_ping_during,
                    worst_ping_ms)

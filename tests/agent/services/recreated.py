@@ -6,7 +6,7 @@ import json
 import sys
 import time
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from stage import Agent, Stage, play, within
 
 NAMES_KEPT = 16

@@ -5,7 +5,7 @@
 # over a restart; and what is refused.
 HEARSAY=$1
 AGENT="$1 agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 . "$(dirname "$0")/../kv_lib.sh"
 
 # service COMMAND…: asks the agent at number $at

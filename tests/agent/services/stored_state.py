@@ -12,7 +12,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from clients import CONSUL, OWN, agent, ask
 from stage import Stage, play, within
 

@@ -6,7 +6,7 @@
 # machine dies, and a server is taken out by hand.
 AGENT="$1 agent"
 HEARSAY=$1
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 for tool in haproxy python3 curl dig; do
     command -v $tool >/dev/null || { echo "skipped: $tool is not installed"; exit 77; }
 done

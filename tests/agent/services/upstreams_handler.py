@@ -8,7 +8,7 @@ import sys
 from collections import Counter
 from pathlib import Path
 
-sys.path.insert(1, f"{sys.path[0]}/..")
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from stage import DIRECT, NET, Agent, Stage, play, within
 
 EXAMPLE = Path(__file__).resolve().parents[3] / "examples/haproxy"

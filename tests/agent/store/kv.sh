@@ -4,7 +4,7 @@
 # The commands of the shared store at one agent: what they print, what they refuse, and that a restart keeps everything.
 HEARSAY=$1
 AGENT="$1 agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 . "$(dirname "$0")/../kv_lib.sh"
 
 # ---- values of every kind ----------------------------------------------------------------------------------------------------

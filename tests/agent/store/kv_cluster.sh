@@ -5,7 +5,7 @@
 # nothing that was deleted comes back, and a Serf agent among them is not disturbed.
 HEARSAY=$1
 AGENT="$1 agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 . "$(dirname "$0")/../kv_lib.sh"
 head -c 32 /dev/urandom | base64 >"$work/key"
 

@@ -5,7 +5,7 @@
 # HEARSAY_CRASH_ROUNDS says how often (default 6).
 HEARSAY=$1
 AGENT="$1 agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 . "$(dirname "$0")/../kv_lib.sh"
 rounds=${HEARSAY_CRASH_ROUNDS:-6}
 

@@ -4,7 +4,7 @@
 # An agent returns the memory of deleted keys, although the remaining ones lay scattered over all its pages.
 HEARSAY=$1
 AGENT="$1 agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 . "$(dirname "$0")/../kv_lib.sh"
 
 anonymous_kb() {

@@ -3,10 +3,10 @@
 #
 # A network that falls into two, with real agents and packets that the kernel drops: both sides write, keys are deleted on one side and on
 # the other, an agent is killed meanwhile on each; when the network is whole again all hold the same and nothing deleted is back.
-. "$(dirname "$0")/../../interop/own_net.sh"
+. "$(dirname "$0")/../../lib/own_net.sh"
 HEARSAY=$1
 AGENT="$1 agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 . "$(dirname "$0")/../kv_lib.sh"
 
 all() { # NUMBERS COMMAND…: the command succeeds at each of these agents

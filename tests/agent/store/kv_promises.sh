@@ -5,7 +5,7 @@
 # shellcheck source-path=SCRIPTDIR
 HEARSAY=$1
 AGENT="$1 agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 . "$(dirname "$0")/../kv_lib.sh"
 
 # serves NUMBER FLAGS…: an agent with a disk and HTTP

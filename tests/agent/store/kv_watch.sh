@@ -4,7 +4,7 @@
 # Watching the shared store: changes as they happen, by prefix, from where one stopped; and slow watchers, who hold nothing up.
 HEARSAY=$1
 AGENT="$1 agent"
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../../lib/stage.sh"
 . "$(dirname "$0")/../kv_lib.sh"
 
 # watches FILE FLAGS…: in the background

@@ -4,8 +4,8 @@
 # Our library and HashiCorp's memberlist exchange messages, with and without a key: messages.sh MEMBER, where MEMBER is member.c as built.
 # Both kinds of message arrive unchanged in both directions. A bystander on each library gets none of them. Broadcasts reach
 # everybody. All this holds with hearsay's extensions, and when the library imitates memberlist.
-# shellcheck source=tests/agent/lib.sh
-. "$(dirname "$0")/../../agent/lib.sh"
+# shellcheck source=tests/lib/stage.sh
+. "$(dirname "$0")/../../lib/stage.sh"
 ours=$(realpath "$1") theirs=$work/member
 
 export GOPATH=/usr/share/gocode GO111MODULE=off CGO_ENABLED=0

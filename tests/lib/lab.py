@@ -2,38 +2,17 @@
 #
 # Machines with several network cards, for tests of addresses. Each machine is a network namespace, and each network is a bridge in one more
 # namespace. So agents run with their default ports, and tests that mostly wait run side by side.
+import multiprocessing
 import os
 import signal
 import subprocess
 import sys
-import time
-import traceback
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
-sys.path.insert(1, f"{sys.path[0]}/..")
 from member_list import fetch_members
-from stage import PATIENCE_S, Stage
+from stage import PATIENCE_S, Member, Stage, call, chosen, perform, skip, throughout, within
 
 PROGRAM = os.path.abspath(sys.argv[1])
-STOPPED = []
-
-
-def within(what, is_so):
-    """is_so may only look. It may start a process, so it is asked less often than in stage.py."""
-    began = time.monotonic()
-    while not is_so():
-        waited = time.monotonic() - began
-        assert waited < PATIENCE_S and not STOPPED, f"waited in vain: {what}"
-        time.sleep(min(1, 0.1 + waited / 4))
-
-
-def throughout(seconds, what, is_so):
-    end = time.monotonic() + seconds
-    while time.monotonic() < end and not STOPPED:
-        assert is_so(), f"no longer true: {what}"
-        time.sleep(2)
-    assert is_so(), f"no longer true: {what}"
 
 
 class Namespace:
@@ -45,7 +24,7 @@ class Namespace:
         self.inside = ["nsenter", "-n", "-t", str(keeper.pid)]
 
     def call(self, *words):
-        return subprocess.run([*self.inside, *words], capture_output=True, text=True)
+        return call([*self.inside, *words])
 
     def shell(self, script):
         done = self.call("sh", "-ec", script)
@@ -58,6 +37,11 @@ class Lab(Stage):
         super().__init__()
         self.switch, self.networks, self.machines, self.has_serf = Namespace(self), set(), [], False
 
+    def report(self):
+        super().report()
+        for machine in self.machines:
+            print(f"---- the members of {machine.name}", machine.ask("members").stdout, sep="\n")
+
 
 def beside_serf(test):
     """The same test, in which each witness is an agent of Serf."""
@@ -68,7 +52,7 @@ def beside_serf(test):
     return variant
 
 
-class Machine(Namespace):
+class Machine(Namespace, Member):
     """Cards are "NAME NETWORK ADDRESS/LENGTH…"; the system lists them in this order."""
 
     def __init__(self, lab, name, *cards):
@@ -101,11 +85,7 @@ class Machine(Namespace):
         self.shell("nft flush chain inet broken in")
 
     def spawn(self, *words):
-        with self.log.open("ab") as log:
-            process = subprocess.Popen([*self.inside, *words], stdout=log, stderr=log, env={**os.environ, "HEARSAY_STRICT": "1"})
-        self.lab.callback(process.wait)
-        self.lab.callback(process.kill)
-        return process
+        return self.lab.spawn(self.log, [*self.inside, *words])
 
     def launch(self, *flags, node=None):
         self.flags = flags
@@ -134,13 +114,6 @@ class Machine(Namespace):
         """An agent at a fixed address, with flags that both programs take."""
         self.process = self.spawn("serf" if self.lab.has_serf else PROGRAM, "agent", "-node", self.name, "-bind", address, *flags)
         return self.await_start()
-
-    def runs(self):
-        return self.process.poll() is None
-
-    def stop(self, how=signal.SIGTERM):
-        self.process.send_signal(how)
-        assert self.process.wait() in (0, -signal.SIGKILL), f"{self.name} crashed"
 
     def restart(self):
         self.stop()
@@ -171,12 +144,12 @@ class Machine(Namespace):
 def unseen_by(*machines):
     """Members rightly report a slow restart as a failure. These stand still meanwhile, so a restart of any length looks quick to them."""
     for machine in machines:
-        machine.process.send_signal(signal.SIGSTOP)
+        machine.freeze()
     try:
         yield
     finally:
         for machine in machines:
-            machine.process.send_signal(signal.SIGCONT)
+            machine.thaw()
 
 
 def expect_cluster(addresses):
@@ -191,32 +164,24 @@ def expect_no_departure(*machines):
         assert machine.logged("EventMemberFailed") + machine.logged("EventMemberLeave") == 0, f"{machine.name} saw a member fail or leave"
 
 
-def run_test(test):
-    began = time.monotonic()
-    with Lab() as lab:
-        try:
-            test(lab)
-        except Exception:
-            report = [traceback.format_exc()]
-            for machine in (machine for machine in lab.machines if machine.log.exists()):
-                lines = [line for line in machine.log.read_text(errors="replace").splitlines() if "Accepted client" not in line]
-                report += [f"---- {machine.name}", *lines[-20:], machine.ask("members").stdout]
-            print(*report, f"FAILED. Run it again with: {sys.argv[0]} {sys.argv[1]} {test.__name__}", sep="\n", flush=True)
-            return False
-    print(f"ok {test.__name__} ({time.monotonic() - began:.0f} s)", flush=True)
-    return True
-
-
 def play(quick, slow=()):
     """Runs the quick tests, with --long the slow ones, or those that are named behind the program."""
     if subprocess.run(["unshare", "-n", "ip", "link", "add", "lan", "type", "bridge"], capture_output=True).returncode != 0:
-        print("skipped: no network namespaces with bridges here")
-        sys.exit(77)
-    signal.signal(signal.SIGTERM, lambda *_: STOPPED.append(True))
+        skip("no network namespaces with bridges here")
+    tests = {(): quick, ("--long",): slow}.get(tuple(sys.argv[2:])) or chosen([*quick, *slow])
 
-    tests = [test for test in (*quick, *slow) if test.__name__ in sys.argv[2:]]
-    if sys.argv[2:] in ([], ["--long"]):
-        tests = slow if sys.argv[2:] else quick
-    assert tests and set(sys.argv[2:]) <= {"--long", *(test.__name__ for test in tests)}, "no such test"
-    with ThreadPoolExecutor(12) as pool:
-        sys.exit(0 if all(list(pool.map(run_test, tests))) else 1)
+    forks = multiprocessing.get_context("fork")  # a new interpreter costs more than most of these tests
+    places = forks.Semaphore(12)
+
+    def run(test):
+        with places:
+            perform(test, Lab(), *sys.argv[:2], test.__name__)
+        print("ok", test.__name__, flush=True)
+
+    children = [forks.Process(target=run, args=[test], daemon=True) for test in tests]
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # which ends the children
+    for child in children:
+        child.start()
+    for child in children:
+        child.join()
+    sys.exit(any(child.exitcode for child in children))

@@ -1,0 +1,39 @@
+# SPDX-License-Identifier: MIT
+#
+# Gives a test its own mounts and its own network, so that it can fill a disk, make devices and use the default ports. It needs root.
+import ctypes
+import os
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+from stage import Stage, call, skip
+
+CLONE_NEWNS, CLONE_NEWUSER, CLONE_NEWNET = 0x20000, 0x10000000, 0x40000000
+
+
+def enter(*tries: str, needs_root: bool = True) -> None:
+    """Skips the test if the system refuses, or if one of these shell commands fails in a network of its own. No thread may run yet."""
+    user, group = os.geteuid(), os.getegid()
+    as_root = CLONE_NEWUSER if user != 0 and not needs_root else 0
+    if ctypes.CDLL(None).unshare(CLONE_NEWNS | CLONE_NEWNET | as_root) != 0:
+        skip("no namespaces")
+    try:
+        for file, line in (("setgroups", "deny"), ("uid_map", f"0 {user} 1"), ("gid_map", f"0 {group} 1")) if as_root else ():
+            Path("/proc/self", file).write_text(line)
+        for command in tries:
+            subprocess.run(["unshare", "-n", "sh", "-c", command], capture_output=True, check=True)
+    except (OSError, subprocess.CalledProcessError) as error:
+        skip(str(error))
+    subprocess.run("mount --make-rprivate / && ip link set lo up", shell=True, check=True)
+
+
+def mount(stage: Stage, place: object, *how: object) -> Path:
+    subprocess.run(["mount", *map(str, how), str(place)], check=True)
+    stage.callback(subprocess.run, ["umount", "--lazy", str(place)])
+    return Path(str(place))
+
+
+def hearsay(*words: object, **options: Any) -> "subprocess.CompletedProcess[str]":
+    return call([sys.argv[1], *map(str, words)], timeout=120, **options)
