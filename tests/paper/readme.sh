@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # The figures of the pages on gossip and the simulator are those of a run: readme.sh PROGRAM ROOT. It repeats the commands that they name, and
-# expects the same figures in the text, and the same pictures.
+# expects the same figures in the text, and the same pictures. claims.py checks the table of well-known claims.
 set -eu
 program=$1 root=$2
 work=$(mktemp -d)
@@ -13,31 +13,8 @@ spread() {
     "$program" sim spread --nodes "$@" --format csv | tail -n +2
 }
 
-claims() { # TEXT
-    grep '^|' "$root/doc/gossip.md" | grep -qF -e "$1" || { echo "the table of claims in doc/gossip.md lacks: $1"; exit 1; }
-}
-
-# means NODES FANOUT FILE: the mean rounds of push, pull and push-pull.
-means() {
-    awk -F, -v nodes="$1" -v fanout="$2" '$1 == nodes && $3 == fanout { printf "%.1f ", $11 } END { print "" }' "$3"
-}
-
-spread 10000 --mode push,pull,push-pull --fanout 1,3 --plot "$work/spread.svg" >"$work/runs"
-spread 10,100,1000,10000 --mode push,pull,push-pull --plot "$work/growth.svg" >"$work/sizes"
-spread 1000 --mode push,pull,push-pull --fanout 3 >>"$work/runs"
-means 10000 1 "$work/runs" | { read -r push pull both && claims "$both rounds on average" && claims "Push needs $push."; }
-claims "and $(awk -F, '$2 == "push-pull" && $3 == 1 { print $14 }' "$work/runs") in 99 of 100 runs"
-means 1000 3 "$work/runs" | { read -r push pull both && claims "Push needs $push, pull $pull, and push-pull $both."; }
-means 1000 1 "$work/sizes" | { read -r push pull both && claims "needs $both rounds, pull $pull, and push $push."; }
-
-"$program" sim paper --only swim | awk '/^  first detection/ { printf "%.1f ", $(NF - 2) } END { print "" }' |
-    { read -r few _ many && claims "$few periods among 10 nodes, and $many among 128"; }
-for nodes in 100 ${HEARSAY_LONG:+1000}; do
-    claims "$("$program" sim cluster --nodes "$nodes" --warm --duration 10 | awk '/^traffic +per node/ { printf "sends %.1f packets", $6 }' | grep . || echo none)"
-done
-"$program" sim cluster --nodes 20 --scenario partition-repair | grep '^Merkle repairs' | tr -d , >"$work/repairs"
-awk '{ is_true = $8 > 0 && $8 <= 3 * $3 && $11 < 1000 * $3 } END { exit !is_true }' "$work/repairs" ||
-    { echo "a repair moves more than doc/gossip.md says: $(cat "$work/repairs")"; exit 1; }
+spread 10000 --mode push,pull,push-pull --fanout 1,3 --plot "$work/spread.svg" >/dev/null
+spread 10,100,1000,10000 --mode push,pull,push-pull --plot "$work/growth.svg" >/dev/null
 
 # The widest numbers, and every line of the head.
 for flags in '--nodes 1000 --mode push,pull,push-pull,central,broadcast,all-to-all --trials 2' '--nodes 100000 --mode central --trials 1' \
