@@ -20,14 +20,9 @@ sed -n '/^## Who uses gossip/,/^## /p' "$root/doc/gossip.md" | grep -oE '`(\./de
 grep -x 'hearsay sim search --seeds [0-9.]*' "$root/tests/README.md" >>commands
 [ "$(wc -l <commands)" -ge 20 ] || fail "few commands: $(cat commands)"
 
-# The demos mostly wait, so they run beside the rest. Each gets a session, and with it a share of the CPU (see tests/lib/give_way).
-demos=''
-sed -n 's|^\./dev demo ||p' commands | sort -u >topics
-while read -r topic; do
-    setsid timeout 480 "$root/examples/demo.sh" "$program" "$topic" >"$topic.log" 2>&1 &
-    demos="$demos $!"
-done <topics
-trap 'kill $demos 2>/dev/null; wait $demos; false; finish' INT TERM HUP
+# tests/demo/topics.sh runs the demos, so here their topics only have to exist.
+# shellcheck disable=SC2046 # a list of topics
+act 'the demos exist' "$root/examples/demo.sh" "$program" $(sed -n 's|^\./dev demo ||p' commands) help
 
 start n1 1 --store
 start n2 2 --store --retry-join "$net.1" --retry-interval 1s
@@ -44,26 +39,9 @@ scale() {
 
 grep -v '^\./dev ' commands | scale >scaled
 while read -r command; do
-    # shellcheck disable=SC2086
-    nice sh -c "$command" </dev/null >out 2>&1 || { kill $demos; wait $demos; fail "exit code of: $command"; }
+    nice sh -c "$command" </dev/null >out 2>&1 || fail "exit code of: $command"
     cat out >>all
 done <scaled
-
-status=0
-for pid in $demos; do
-    wait "$pid" || status=$?
-done
-[ $status = 0 ] || fail 'a demo failed'
-
-# If n5 or the demo's switch stalls just before the cut, connections are accepted and get no answer, exactly as with a frozen process.
-# Only that diagnosis gets further attempts. A cut that lets connections through causes it every time.
-is_called_frozen() {
-    sed -n '/hearsay why n5/,/^$/p' swim.log | grep 'n5 .*frozen\|accepted connections'
-}
-for _ in 1 2; do
-    is_called_frozen || break
-    "$root/examples/demo.sh" "$program" swim >swim.log 2>&1 || fail 'the demo of SWIM failed'
-done
 
 shows() { # FILE PATTERN
     grep -q -e "$2" "$1" || fail "$1 lacks: $2"
@@ -77,14 +55,3 @@ shows all '^between sites  *[1-9]'
 shows all 'Eager copies push new entries at once'
 shows all 'fan-out 2 every 500 ms, eager copies off'
 shows n1.log 'repair with n2: depth 0 in the Merkle tree, 0 entries differed'
-shows swim.log 'member-suspect .*3 relays'
-shows swim.log '^ *n5 '
-! is_called_frozen || fail 'the demo silences a host, and the diagnosis calls it frozen'
-shows swim.log 'member-join .*(incarnation [2-9])'
-shows indirect.log 'n2 .* only through relays\.'
-shows repair.log 'repair with n[1-4]: depth [2-4] in the Merkle tree, [1-3] entr[a-z]* differed, [1-3] moved, [0-9]\{3,4\} bytes'
-shows relay.log '^5 of 5 nodes have block-1'
-[ "$(grep -c '^n[2-5]  *rejected' relay.log)" = 4 ] || fail 'a forged block is not rejected'
-shows health.log '^web  *1 of 2'
-# With eager copies a write would need a small part of a round.
-[ "$(grep -c 'all 16 have a write after \([1-9]\|[1-9][0-9]\)\.[0-9] rounds' modes.log)" = 3 ] || fail 'the three modes need rounds'
