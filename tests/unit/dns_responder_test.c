@@ -12,6 +12,7 @@
 #include "agent/dns/cookie.h"
 #include "agent/dns/responder.h"
 
+#include <hearsay/services.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -539,6 +540,90 @@ static void a_domain_may_have_several_labels(void **state)
     assert_int_equal(code(), DNS_REFUSED);
 }
 
+static void suspect_from(size_t first)
+{
+    for (size_t i = first; i < instance_count; i++) {
+        instances[i].is_avoided = true;
+        instances[i].tier = HEARSAY_TIER_SILENT;
+    }
+}
+
+static int count_answers(uint16_t type)
+{
+    ask("web.service.hearsay.", type);
+    return got.header.counts[DNS_ANSWER];
+}
+
+static void suspects_are_skipped_while_they_are_at_most_half(void **state)
+{
+    (void)state;
+    instance_count = 4;
+    suspect_from(2);
+    assert_int_equal(count_answers(DNS_SRV), 2);
+    assert_int_equal(count_answers(DNS_A), 2);
+    assert_int_equal(has_address(1) + has_address(2), 2);
+
+    suspect_from(1);
+    assert_int_equal(count_answers(DNS_A), 4);
+}
+
+static void only_usable_instances_of_the_same_answer_replace_a_suspect(void **state)
+{
+    (void)state;
+    instance_count = 2;
+    suspect_from(1);
+    const struct dns_instance usable = instances[0];
+
+    instances[0].address.port = 0;
+    assert_int_equal(count_answers(DNS_SRV), 1);
+    assert_int_equal(count_answers(DNS_A), 1);
+    assert_true(has_address(1));
+
+    instances[0].address.size = 16;
+    assert_int_equal(count_answers(DNS_A), 1);
+
+    instances[0] = usable;
+    instances[0].is_healthy = false;
+    assert_int_equal(count_answers(DNS_A), 1);
+
+    instances[0] = usable;
+    instances[0].tier = HEARSAY_TIER_SILENT;
+    assert_int_equal(count_answers(DNS_A), 2);
+}
+
+static void suspects_count_by_weight(void **state)
+{
+    (void)state;
+    instance_count = 2;
+    suspect_from(1);
+    instances[0].has_weights = instances[1].has_weights = true;
+
+    instances[0].weight = 98;
+    instances[1].weight = 99;
+    assert_int_equal(count_answers(DNS_SRV), 2);
+    instances[0].weight = 99;
+    assert_int_equal(count_answers(DNS_SRV), 1);
+
+    instances[0].weight = instances[1].weight = 0;
+    assert_int_equal(count_answers(DNS_SRV), 1);
+    suspect_from(0);
+    assert_int_equal(count_answers(DNS_SRV), 2);
+}
+
+static void suspects_count_although_the_answer_has_no_room_for_them(void **state)
+{
+    (void)state;
+    edns = 0;
+    instance_count = 40;
+    suspect_from(20);
+    assert_int_equal(count_answers(DNS_A), 20);
+    assert_false(is_cut());
+
+    suspect_from(19);
+    assert_true(count_answers(DNS_A) > 19);
+    assert_true(is_cut());
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -550,6 +635,10 @@ int main(void)
         cmocka_unit_test_setup(nodes_have_addresses_while_they_are_there, set_up),
         cmocka_unit_test_setup(the_domain_itself_has_soa_and_ns, set_up),
         cmocka_unit_test_setup(order_is_near_before_far_and_else_by_chance, set_up),
+        cmocka_unit_test_setup(suspects_are_skipped_while_they_are_at_most_half, set_up),
+        cmocka_unit_test_setup(only_usable_instances_of_the_same_answer_replace_a_suspect, set_up),
+        cmocka_unit_test_setup(suspects_count_by_weight, set_up),
+        cmocka_unit_test_setup(suspects_count_although_the_answer_has_no_room_for_them, set_up),
         cmocka_unit_test_setup(what_is_too_large_is_cut_and_says_so, set_up),
         cmocka_unit_test_setup(strangers_get_no_more_than_they_send, set_up),
         cmocka_unit_test_setup(a_cookie_can_be_asked_for_alone, set_up),

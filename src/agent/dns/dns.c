@@ -92,7 +92,7 @@ bool dns_check(const struct dns_settings *settings, char *error, size_t size)
 
 bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struct dns_settings *settings, char *error, size_t size)
 {
-    *dns = (struct dns){.agent = agent};
+    *dns = (struct dns){.agent = agent, .skips_suspects = settings->skips_suspects};
     if (settings->address == NULL) {
         return true;
     }

@@ -29,6 +29,7 @@ struct dns_settings {
     const char *domain;  /* "hearsay." */
     int64_t ttl_ms;
     struct words trusted; /* networks */
+    bool skips_suspects;
 };
 
 /* Names of members that have capital letters or dots: DNS forgets case, the node does not; and resolvers may ask for their last part alone. */
@@ -53,6 +54,7 @@ struct dns {
     uint64_t accepted, evicted, unsent; /* connections; those that made room or were silent; answers that did not leave */
     uint32_t turn;
     struct slice slice; /* for answers by TCP; on_turn renews it */
+    bool skips_suspects;
     bool is_held; /* questions and connections wait for the list of members */
     uint8_t *room; /* a question by UDP, then an answer */
 };
