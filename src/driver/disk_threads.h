@@ -13,4 +13,14 @@
  * system grants none or the process is ending, it calls `run` at once. */
 void disk_threads_queue(uv_loop_t *loop, uv_work_t *request, uv_work_cb run, uv_after_work_cb finish);
 
+struct disk_stop {
+    struct disk_stop *next;
+    const uv_loop_t *loop;
+};
+
+/* Between these two calls, the jobs of the loop have no handle that the program could close. The loop still waits for them. */
+void disk_threads_begin_stop(struct disk_stop *stop, uv_loop_t *loop);
+/* Does nothing for a stop that has not begun. */
+void disk_threads_end_stop(const struct disk_stop *stop);
+
 #endif
