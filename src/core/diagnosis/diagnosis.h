@@ -7,14 +7,12 @@
 #define HEARSAY_DIAGNOSIS_DIAGNOSIS_H
 
 #include "core/turn/sightings.h"
+#include "core/wire/query_names.h"
 #include <hearsay/problems.h>
 
-#define VITALS_QUERY "hearsay-vitals"
 #define VITALS_VERSION 1
-#define DOCUMENT_QUERY "hearsay-document"
 #define DOCUMENT_VERSION 1
 #define DOCUMENT_BYTES_MAX ((size_t)1 << 20) /* a longer document is cut */
-#define RECALL_QUERY "hearsay-why"           /* its payload is the name of the member */
 #define RECALL_VERSION 1
 
 /* Fields 0 to 2 are the age in ms, the word for the event and, if it is another than the one asked for, the member's name. The evidence
@@ -73,7 +71,6 @@ size_t metrics_print(const struct hearsay_node *node, const struct hearsay_probl
 
 /* When did a member first hear of a user event, and from whom? Question and answer are arrays that begin with a version; new fields are
  * added at the end, and readers skip what they do not know. Times are ages, so that no two clocks are compared. */
-#define HEARING_QUERY "hearsay-spread"
 #define HEARING_VERSION 1
 #define HEARING_BYTES (HEARSAY_NAME_MAX + 64u) /* of an answer at most */
 

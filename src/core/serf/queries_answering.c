@@ -9,7 +9,9 @@
 
 #include "core/spread/packing.h"
 #include "core/wire/message.h"
+#include "core/wire/query_names.h"
 #include "core/wire/repair_message.h"
+#include "core/wire/serf_inner.h"
 
 #define ANSWER_ROOM 1024    /* beside the payload: names, addresses, keys of maps */
 #define RELAYS_AROUND_CUT 2 /* Serf may choose the asker as one of them */
@@ -28,8 +30,9 @@ struct kept_query {
     uint32_t id;
     uint8_t relay_factor;
     bool is_sent, is_numbered;
-    uint8_t *answer; /* a copy for reminders, or NULL */
-    uint32_t answer_size;
+    const char *fresh_name; /* its name, if each reminder gets a fresh answer; or NULL */
+    uint8_t *copy;          /* for reminders: our answer, or with fresh_name the payload of the question; or NULL */
+    uint32_t copy_size;
     uint16_t asker_bucket; /* a hash of the name, to count the queries of each asker */
     uint8_t name_size;
     uint8_t name[]; /* of who asks */
@@ -37,7 +40,7 @@ struct kept_query {
 
 static void free_kept(struct kept_query *kept, const struct hearsay_allocator *memory)
 {
-    memory_free(memory, kept->answer);
+    memory_free(memory, kept->copy);
     memory_free(memory, kept);
 }
 
@@ -100,6 +103,29 @@ static void displace_one(struct queries *q, struct turn *turn)
     forget_kept(q, turn, oldest_answered != NULL ? oldest_answered : oldest);
 }
 
+/* Only the askers of numbered queries send reminders. Without memory for the copy, the answer is sent only once. */
+static void keep_copy(struct kept_query *kept, struct turn *turn, struct hearsay_bytes payload)
+{
+    kept->copy = kept->is_numbered ? memory_resize(turn->memory, NULL, payload.size + 1) : NULL;
+    if (kept->copy != NULL) {
+        kept->copy_size = (uint32_t)payload.size;
+        bytes_copy(kept->copy, payload.data, payload.size);
+    }
+}
+
+/* We keep no copy of these answers. A list of keys is secret. The other two contain ages, which the asker subtracts from the time of their
+ * arrival. The queries change nothing, so they may run again. */
+static const char *fresh_name_of(struct hearsay_bytes name)
+{
+    static const char *const names[] = {(SERF_INNER_PREFIX "list-keys"), RECALL_QUERY, HEARING_QUERY};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (msgpack_is(name, names[i])) {
+            return names[i];
+        }
+    }
+    return NULL;
+}
+
 uint64_t queries_keep(struct queries *q, struct turn *turn, const struct serf_query *query)
 {
     forget_old(q, turn);
@@ -126,6 +152,12 @@ uint64_t queries_keep(struct queries *q, struct turn *turn, const struct serf_qu
                                 .name_size = (uint8_t)query->source_node.size};
     kept->asker_bucket = (uint16_t)(bytes_hash(query->source_node, 0) % ASKER_BUCKETS);
     bytes_copy(kept->name, query->source_node.data, query->source_node.size);
+
+    kept->fresh_name = fresh_name_of(query->name);
+    if (kept->fresh_name != NULL && query->payload.size <= HEARSAY_EVENT_HARD_MAX) {
+        keep_copy(kept, turn, query->payload);
+    }
+
     q->kept = kept;
     q->kept_count++;
     return kept->handle;
@@ -161,33 +193,51 @@ static struct serf_query query_of(const struct kept_query *kept)
                                .source_node = bytes_of(kept->name, kept->name_size)};
 }
 
-void queries_on_reminder(struct queries *q, const struct membership *b, struct turn *turn, uint32_t slot,
-                         const struct repair_reminder *reminder)
+uint64_t queries_on_reminder(struct queries *q, const struct membership *b, struct turn *turn, uint32_t slot,
+                             const struct repair_reminder *reminder, struct serf_query *query)
 {
-    const struct kept_query *kept = q->kept;
+    struct kept_query *kept = q->kept;
     while (kept != NULL && (kept->ltime != reminder->ltime || kept->id != reminder->id)) {
         kept = kept->next;
     }
     if (kept == NULL || slot != members_find(&b->members, bytes_of(kept->name, kept->name_size)) || queries_have_answered_enough(turn)) {
+        return 0;
+    }
+
+    *query = query_of(kept);
+    if (reminder->lacks_ack) {
+        (void)queries_answer(q, b, turn, query, SERF_QUERY_ACK, bytes_of(NULL, 0));
+    }
+    if (!reminder->lacks_answer || !kept->is_sent || kept->copy == NULL) {
+        return 0;
+    }
+
+    struct hearsay_bytes copy = bytes_of(kept->copy, kept->copy_size);
+    if (kept->fresh_name == NULL) {
+        (void)queries_answer(q, b, turn, query, 0, copy);
+        return 0;
+    }
+    if (kept->until <= turn->now) {
+        return 0;
+    }
+
+    kept->is_sent = false;
+    query->name = bytes_of_string(kept->fresh_name);
+    query->payload = copy;
+    query->timeout_ns = (int64_t)(kept->until - turn->now) * 1000;
+    return kept->handle;
+}
+
+void queries_note_answer(struct queries *q, struct turn *turn, uint64_t handle, struct hearsay_bytes payload)
+{
+    struct kept_query *kept = kept_query_of(q, handle);
+    if (kept == NULL) {
         return;
     }
 
-    struct serf_query query = query_of(kept);
-    if (reminder->lacks_ack) {
-        (void)queries_answer(q, b, turn, &query, SERF_QUERY_ACK, bytes_of(NULL, 0));
-    }
-    if (reminder->lacks_answer && kept->answer != NULL) {
-        (void)queries_answer(q, b, turn, &query, 0, bytes_of(kept->answer, kept->answer_size));
-    }
-}
-
-/* Only the askers of numbered queries send reminders. Without memory for the copy, the answer is sent only once. */
-static void keep_answer(struct kept_query *kept, struct turn *turn, struct hearsay_bytes payload)
-{
-    kept->answer = kept->is_numbered ? memory_resize(turn->memory, NULL, payload.size + 1) : NULL;
-    if (kept->answer != NULL) {
-        kept->answer_size = (uint32_t)payload.size;
-        bytes_copy(kept->answer, payload.data, payload.size);
+    kept->is_sent = true;
+    if (kept->fresh_name == NULL) {
+        keep_copy(kept, turn, payload);
     }
 }
 
@@ -207,8 +257,7 @@ hearsay_err queries_respond(struct queries *q, const struct membership *b, struc
         (void)(kept->is_numbered && queries_answer(q, b, turn, &query, SERF_QUERY_TOO_LARGE, bytes_of(size, sizeof size)));
         return turn_too_large(turn, "the encoded answer", "response_bytes_max", turn->options->response_bytes_max, "bytes");
     }
-    kept->is_sent = true;
-    keep_answer(kept, turn, payload);
+    queries_note_answer(q, turn, handle, payload);
     return HEARSAY_OK;
 }
 

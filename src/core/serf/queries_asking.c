@@ -39,8 +39,8 @@ void queries_free_own(struct queries *q, const struct hearsay_allocator *memory)
 static hearsay_err open_own(struct queries *q, struct turn *turn, enum query_kind kind, const struct serf_query *query, uint32_t members,
                             uint32_t *ticket)
 {
-    bool may_use_reserve = kind != QUERY_USER || bytes_begin_with(query->name, OWN_PREFIX);
-    if (q->own_count >= OWN_MAX + (may_use_reserve ? OWN_RESERVE : 0)) {
+    bool is_internal = bytes_begin_with(query->name, SERF_INNER_PREFIX) || bytes_begin_with(query->name, OWN_PREFIX);
+    if (q->own_count >= OWN_MAX + (is_internal ? OWN_RESERVE : 0)) {
         return HEARSAY_ERR_BUSY;
     }
     struct own_query *own = memory_zeros(turn->memory, sizeof *own + query->filters.size);
@@ -52,6 +52,7 @@ static hearsay_err open_own(struct queries *q, struct turn *turn, enum query_kin
                               .ltime = query->ltime,
                               .id = query->id,
                               .kind = kind,
+                              .is_internal = is_internal,
                               .secret = rng_next(turn->rng),
                               .members = members,
                               .awaited = members};
@@ -126,6 +127,7 @@ void queries_on_member_gone(struct queries *q, struct turn *turn, const struct m
             own->awaited += members_is_living(m, slot) && !has_replied(own, members_at(m, slot)->identity, 0);
         }
         if (own->awaited == own->answers) {
+            own->rounds_left = 0;
             timers_set(turn->timers, &own->timer, turn->now);
         }
     }

@@ -15,6 +15,9 @@ hearsay_err query_routes_ask(struct serf *s, struct membership *b, struct turn *
                              const struct hearsay_question *question, uint32_t *ticket);
 /* Handles a query. Returns true if it is new and should be passed on. */
 bool query_routes_receive(struct serf *s, struct membership *b, struct turn *turn, const struct serf_query *query);
+/* The member in this slot lacks our reply to its query. */
+void query_routes_on_reminder(struct serf *s, const struct membership *b, struct turn *turn, uint32_t slot,
+                              const struct repair_reminder *reminder);
 /* Starts a vote when another node claims our name, unless a vote is running. */
 void query_routes_on_conflict(struct serf *s, struct membership *b, struct turn *turn);
 /* Passes a query on. message begins with MESSAGE_USER; from: NULL = it is ours. */

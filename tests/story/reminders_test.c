@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The queries behind `keys`, `reachability` and `spread` get the reply of every member, even if most first replies are lost.
+ */
+#include "../lib/story.h"
+
+#include "core/diagnosis/diagnosis.h"
+
+static const struct hearsay_key new_key = {.bytes = {2}, .size = 16};
+
+static void like_agents(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    (void)number;
+    o->cipher = cipher_toy(&story_world(c)->nonces);
+    o->key_count = 1;
+    o->keys[0] = (struct hearsay_key){.bytes = {1}, .size = 16};
+}
+
+static void (*tell_story)(void *context, struct host *host, const struct hearsay_event *event);
+static uint64_t last_heard_at;
+
+static void diagnose(void *context, struct host *host, const struct hearsay_event *event)
+{
+    uint8_t bytes[DIAGNOSIS_ANSWER_MAX];
+    size_t size = sizeof bytes;
+    struct diagnosis d = {.node = host->node, .name = host->name, .now = host_now(host)};
+    if (diagnosis_answer(&d, event, bytes, &size)) {
+        (void)!hearsay_respond(host->node, d.now, event->query, bytes, size);
+        return;
+    }
+
+    struct hearing_answer answer;
+    if (event->type == HEARSAY_QUERY_RESPONSE && hearing_read_answer(event->payload, &answer)) {
+        last_heard_at = host->world->now - answer.age_us;
+    }
+    tell_story(context, host, event);
+}
+
+static void start_agents(struct story *c, unsigned count)
+{
+    tell_story = story_world(c)->options.on_event;
+    story_world(c)->options.on_event = diagnose;
+    start_with(c, count, like_agents);
+    advance(c, seconds(10));
+}
+
+/* As if the socket of n1 had overflowed. Returns the end of its query. */
+static struct hearsay_event lose_first_replies(struct story *c)
+{
+    cut_one_way(c, except(n1), n1);
+    advance(c, ms(250));
+    mend(c);
+    advance(c, seconds(10));
+    return last_end(c, n1);
+}
+
+STORY(lost_lists_of_keys_are_sent_again)
+{
+    start_agents(c, 40);
+    ask_keys(c, n1, HEARSAY_KEYS_LIST, NULL);
+    struct hearsay_event end = lose_first_replies(c);
+    expect(c, end.answers == 40 && end.errors == 0, "all list their keys, not %u", end.answers);
+}
+
+STORY(a_reminder_repeats_the_answer_to_a_change_of_keys_but_not_the_change)
+{
+    start_agents(c, 40);
+    ask_keys(c, n1, HEARSAY_KEYS_INSTALL, &new_key);
+    cut_one_way(c, except(n1), n1);
+    advance(c, ms(200));
+    ask_keys(c, n2, HEARSAY_KEYS_REMOVE, &new_key);
+
+    struct hearsay_event end = lose_first_replies(c);
+    expect(c, end.answers == 40 && end.errors == 0, "all confirm the key, not %u", end.answers);
+    expect(c, times_told(c, n3, HEARSAY_KEYRING_CHANGED, nobody) == 2, "n3 has installed it once, and removed it once");
+}
+
+STORY(lost_acknowledgements_of_a_ping_are_sent_again)
+{
+    start_agents(c, 40);
+    ask(c, n1, "_serf_ping", "");
+    expect(c, lose_first_replies(c).acks == 40, "all acknowledge it");
+}
+
+STORY(a_query_about_keys_ends_when_its_last_silent_member_fails)
+{
+    start_agents(c, 40);
+    crash(c, n2);
+    ask_keys(c, n1, HEARSAY_KEYS_LIST, NULL);
+    expect_sees_within(c, seconds(10), n1, n2, DEAD);
+    expect_told_within(c, ms(200), n1, HEARSAY_QUERY_DONE, nobody);
+    expect(c, last_end(c, n1).answers == 39 && last_end(c, n1).members == 40, "n2 counts as missing");
+}
+
+STORY(internal_queries_get_more_replies_than_one_burst_of_reminders_brings)
+{
+    start_agents(c, 100);
+    for (unsigned i = 0; i < 6; i++) {
+        ask_with(c, n1, (struct hearsay_question){.name = VITALS_QUERY, .timeout_us = seconds(4)});
+    }
+
+    (void)lose_first_replies(c);
+    unsigned answers = times_told(c, n1, HEARSAY_QUERY_RESPONSE, nobody);
+    expect(c, answers == 600, "all 600 answers arrive, not %u", answers);
+}
+
+STORY(a_repeated_answer_has_true_ages)
+{
+    start_agents(c, 5);
+
+    uint64_t sent_at = story_world(c)->now;
+    send_event(c, n1, "deploy", "");
+    advance(c, seconds(2));
+
+    struct hearsay_hearing hearing;
+    uint8_t bytes[64];
+    expect(c, hearing_find(host_of(c, n1)->node, hearsay_string("deploy"), 0, &hearing), "n1 remembers its event");
+    struct hearing_question question = hearing_of(&hearing);
+    ask_with(c, n1,
+             (struct hearsay_question){.name = HEARING_QUERY, .payload = {bytes, hearing_put_question(&question, bytes, sizeof bytes)}});
+
+    expect(c, lose_first_replies(c).answers == 5, "all answer");
+    expect(c, last_heard_at - sent_at < ms(100), "the last answer shows that the event came at once");
+}
+
+int main(int argc, char **argv)
+{
+    return story_main(argc, argv);
+}
