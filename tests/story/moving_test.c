@@ -5,6 +5,7 @@
  */
 #include "../lib/story.h"
 
+#include <hearsay/lifecycle.h>
 #include <hearsay/store.h>
 
 #define HOSTS 5
