@@ -5,12 +5,11 @@ from __future__ import annotations
 
 import concurrent.futures
 import socket
-import time
 import unittest
 from collections.abc import Iterable, Sequence
-from typing import Callable
 
 import hearsay
+from test_hearsay import until
 
 REFUSED = 1024  # no table merges a row with this content
 
@@ -50,12 +49,6 @@ def compare(rows: dict[int, int], connection: socket.socket, is_first: bool) -> 
 
 
 class Repair(unittest.TestCase):
-    def until(self, holds: Callable[[], bool]) -> None:
-        deadline = time.monotonic() + 60
-        while not holds():
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.01)
-
     def test_a_comparison_over_a_socket(self) -> None:
         here, there = socket.socketpair()
         common = dict.fromkeys(range(1, 3000), 1)
@@ -81,14 +74,14 @@ class Repair(unittest.TestCase):
             here = hearsay.ReplicatedSet(a, "flags", ours, last=99, interval=0.02, delay=0)
             there = hearsay.ReplicatedSet(b, "flags", theirs, last=99, interval=0.02, delay=0)
             a.join(b.members()[0].address)
-            self.until(lambda: ours.rows == theirs.rows == {1: 1, 2: 3, 3: 2})
+            until(lambda: ours.rows == theirs.rows == {1: 1, 2: 3, 3: 2})
             self.assertEqual(there.stats().requests_failed, 1)
             with hearsay.ReplicatedSet(a, "flags", ours, last=99, saved=here.close()) as again:
                 self.assertEqual((again.stats().is_ready, again.stats().rows), (True, 3))
                 theirs.rows.update({4: 1, 50: 1})
                 there.change(4, 0, 1, there.moment())
                 there.rescan(50, 50)
-                self.until(lambda: ours.rows == theirs.rows)
+                until(lambda: ours.rows == theirs.rows)
             a.close(timeout=0)
             b.close(timeout=0)
         self.assertEqual(hearsay.Sums(saved=there.close()).rows, 5)
@@ -101,7 +94,7 @@ class Repair(unittest.TestCase):
             hearsay.ReplicatedSet(b, "flags", theirs, last=99, interval=0.02, delay=0)
             self.assertRaisesRegex(hearsay.Error, "range", hearsay.ReplicatedSet, b, "flags", theirs)
             a.join(b.members()[0].address)
-            self.until(lambda: len(theirs.rows) == 19)
+            until(lambda: len(theirs.rows) == 19)
             for node, peer in (a, "b"), (b, "a"):
                 event = next(event for event in node if event.type == hearsay.EventType.SET_ROW_FAILED)
                 self.assertEqual((event.name, event.change, event.text, event.sender, event.member), ("flags", 7, "merge", "b", peer))

@@ -167,7 +167,8 @@ class Cluster(unittest.TestCase):
 
     def test_the_soft_limit_of_descriptors_rises_and_the_hard_one_is_a_problem(self) -> None:
         program = f"""if True:
-            import hearsay, os, resource, sys, time
+            import hearsay, os, resource
+            from test_hearsay import until
             resource.setrlimit(resource.RLIMIT_NOFILE, (128, 256))
             with hearsay.Node('c', bind='{NET}.3', leave_propagate_ms=0) as node:
                 node.join('{NET}.1')
@@ -178,12 +179,13 @@ class Cluster(unittest.TestCase):
                     assert node.send(member, b'').wait()
                     while resource.getrlimit(resource.RLIMIT_NOFILE)[0] < 256:
                         os.dup(2), node.join('{NET}.1')  # a closed connection had left a low number
-                while 'few-descriptors' not in [problem.id for problem in node.problems()]:
+                def has_problem():
                     if 'hearsay_descriptor_shortages_total 0' in node.metrics():
                         os.dup(2), node.join('{NET}.1')
-                    time.sleep(0.05)
+                    return 'few-descriptors' in [problem.id for problem in node.problems()]
+                until(has_problem)
                 assert node.send('a', b'').wait()"""
-        subprocess.run([sys.executable, "-c", program], check=True, timeout=PATIENCE)
+        subprocess.run([sys.executable, "-B", "-c", program], cwd=pathlib.Path(__file__).parent, check=True, timeout=PATIENCE)
 
     def test_owners_agree(self) -> None:
         firsts = [self.a.owners(f"key {i}") for i in range(20)]
