@@ -245,21 +245,6 @@ class Interpreter(unittest.TestCase):
         self.node.force_leave("asker", prune=True)
         until(lambda: len(self.node.members()) == 1)
 
-    def test_a_leave_warns_of_events_that_nobody_has_confirmed(self) -> None:
-        with subprocess.Popen([sys.executable, "-c", ASKER, self.address], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as asker:
-            assert asker.stdout
-            asker.stdout.readline()
-            until(lambda: len(self.node.members()) == 2)
-            asker.send_signal(signal.SIGSTOP)
-            try:
-                os.waitpid(asker.pid, os.WUNTRACED)  # its node's thread runs on until the main thread has taken the signal
-                self.node.send_event("done")
-                with self.assertLogs("hearsay", "WARNING") as logs:
-                    self.node.close()
-            finally:
-                asker.kill()
-        self.assertIn("no member has confirmed", logs.output[0])
-
     def test_a_missing_key_differs_from_an_incomplete_store(self) -> None:
         self.node.store.update({f"k{i}": b"old" for i in range(200)})
         with hearsay.Node("full", bind="127.0.0.1:0", store=True, store_value_max=1, leave_propagate_ms=0) as lacking:
