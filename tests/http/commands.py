@@ -199,7 +199,7 @@ def bad_requests_name_the_remedy(stage):
         (400, "at most 32 parameters", "POST", f"/v1/queries/x?{'node=a&' * 32}node=a", None),
         (413, "query_size_limit", "POST", "/v1/queries/x", bytes(1024)),
         (413, "query_size_limit", "POST", "/v1/queries/x?watch", bytes(1024)),
-        (400, "it has none", "GET", "/v1/queries/x?limit=1", None),
+        (400, "the only parameter is since", "GET", "/v1/queries/x?limit=1", None),
         (400, "id is missing", "POST", "/v1/answers/x", None),
         (404, "left_ms", "POST", "/v1/answers/x?id=nonsense", None),
         (400, "base64", "PUT", "/v1/self/tags/x", b"a\0b"),

@@ -8,22 +8,11 @@ import re
 import socket
 from pathlib import Path
 
-from api import Stream, call, configure, encoded, meet, refused, scoped, send, start
+from api import BACKLOG, Stream, call, configure, encoded, fire_many, meet, refused, scoped, send, start
 from clients import HANDSHAKE, PEER, RPC, pack, read_until, rpc
 from clients import send as send_bytes
 from pings import alive, peak_mib
 from stage import PATIENCE_S, play, within
-
-BACKLOG = 1024
-
-
-def fire_many(agent, name, count, payload=b""):
-    connection = send(agent, "POST", f"/v1/events/{name}", payload)
-    for _ in range(count - 1):
-        assert connection.getresponse().read() == b"{}\n"
-        connection.request("POST", f"/v1/events/{name}", payload)
-    assert connection.getresponse().read() == b"{}\n"
-    connection.close()
 
 
 def result_of(connection):
@@ -100,6 +89,31 @@ def a_follower_is_told_what_it_may_have_missed(stage):
     call(a, "POST", "/v1/events/rare", "third")
     resumed = Stream(a, "/v1/events/rare", last_id=live.last_id)
     assert resumed.next() == ("reset", {}) and resumed.next_payload() == b"third"
+
+
+def quiet_streams_resume(stage):
+    def first_id(target):
+        stream = Stream(a, target)
+        assert list(stream.read_fields()) == ["id"], "clients would take data for news"
+        stream.close()
+        return stream.last_id
+
+    a = start(stage)
+    meet(a)
+    keys, events, queries = map(first_id, ("/v1/kv/config/?watch", "/v1/events", "/v1/queries/load"))
+    call(a, "PUT", "/v1/kv/config/a", "1")
+    call(a, "POST", "/v1/events/deploy")
+    Stream(a, "/v1/queries/load?watch&timeout=10m", method="POST")
+
+    kind, entry = Stream(a, "/v1/kv/config/?watch", last_id=keys).next()
+    assert (kind, entry["key"]) == ("put", "config/a")
+    assert any(event.get("name") == "deploy" for event in iter(Stream(a, "/v1/events", last_id=events).next_data, None))
+    assert Stream(a, f"/v1/queries/load?since={queries}").next_data()["name"] == "load"
+
+    for index in 0, 1, 2**60:  # a list has no id before its end
+        stream = Stream(a, f"/v1/kv/config/?watch&index={index}")
+        assert [stream.next()[0], stream.next()[0], stream.last_id] == ["reset", "put", None]
+        assert stream.next()[0] == "listed" and stream.last_id
 
 
 def stalled_clients_cost_little_and_delay_nobody(stage):
@@ -269,5 +283,5 @@ def unsent_answers_are_limited(stage):
 
 
 play([a_scoped_token_follows_one_name_and_resumes, a_follower_is_told_what_it_may_have_missed, stalled_clients_cost_little_and_delay_nobody,
-      answers_come_together_or_one_by_one, the_first_answer_that_fits_counts, a_stream_of_queries_resumes_within_one_run,
+      quiet_streams_resume, answers_come_together_or_one_by_one, the_first_answer_that_fits_counts, a_stream_of_queries_resumes_within_one_run,
       open_queries_are_limited_and_outlive_their_askers, a_busy_asker_does_not_displace_the_query_of_another, unsent_answers_are_limited])
