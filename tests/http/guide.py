@@ -14,13 +14,10 @@ from contextlib import suppress
 from pathlib import Path
 
 from api import ROOT, meet, start
-from stage import DIRECT, NET, play, within
+from guide_worker import JOBS, NODE, WORKER, Worker, share
+from stage import DIRECT, NET, PATIENCE_S, play, within
 
-PEERS = Path(subprocess.check_output(["sh", ROOT / "packaging/peers.sh", "where"], text=True).strip())
-NODE = PEERS / "clients/bin/node"
-WORKER = ROOT / "examples/worker.mjs"
 BLOCKS = re.findall(r"^```(\w+)\n(.*?)^```$", (ROOT / "doc/other-languages.md").read_text(), re.M | re.S)
-JOBS = ["backup", "billing", "export", "index", "mail", "sync"]
 
 
 class Shell:
@@ -29,10 +26,9 @@ class Shell:
         folder.mkdir()
         (folder / "hearsay").symlink_to(Path(sys.argv[1]).resolve())
         (folder / "node").symlink_to(NODE)
-        variables = {**os.environ, "PATH": f"{folder}:{os.environ['PATH']}", "HEARSAY_RPC_ADDR": f"{NET}.1", "no_proxy": "*"}
-        self.process = subprocess.Popen(["bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, cwd=stage.work, env=variables, text=True,
-                                        start_new_session=True)
-        stage.callback(lambda: (os.killpg(self.process.pid, signal.SIGKILL), self.process.wait()))
+        variables = {"PATH": f"{folder}:{os.environ['PATH']}", "HEARSAY_RPC_ADDR": f"{NET}.1", "no_proxy": "*"}
+        self.process = stage.spawn("shell", ["bash"], variables, stdin=subprocess.PIPE, stdout=subprocess.PIPE, cwd=stage.work, text=True)
+        stage.callback(self.process.communicate, "kill $(jobs -p); wait", PATIENCE_S)  # the page's last step, also after a failure
 
     def type(self, command):
         print(f"{command}\nprintf '\\n<done>\\n'", file=self.process.stdin, flush=True)
@@ -100,42 +96,25 @@ def the_guide_works_as_printed(stage):
                     type_step(stage, shell, command, shown)
 
     assert "my jobs" in (stage.work / "w3.log").read_text(), "the page has run its workers"
-    shell.type("kill $(jobs -p); wait")
 
 
 def workers_with_the_token_of_the_guide_survive_mishaps(stage):
-    def start_worker(agent):
-        with (stage.work / f"worker-{agent.name}.log").open("w") as log:
-            worker = subprocess.Popen([NODE, WORKER, agent.web], stdout=log, env={**os.environ, "HEARSAY_HTTP_TOKEN": "secret"})
-        stage.callback(lambda: (worker.kill(), worker.wait()))
-        return worker
-
-    def jobs_at(agent):
-        lines = (stage.work / f"worker-{agent.name}.log").read_text().splitlines()
-        return [word for word in lines[-1].split() if word in JOBS] if lines else []
-
-    def share_all_jobs(*owners):
-        return all(map(jobs_at, owners)) and sorted(job for agent in owners for job in jobs_at(agent)) == JOBS
-
     (stage.work / "worker.token").touch(0o600)
     (stage.work / "worker.token").write_text("secret\n")
     settings = json.loads(dict(BLOCKS)["json"].replace("/etc/hearsay", str(stage.work)))
-    a, b, c = agents = [start(stage, number, **settings) for number in (1, 2, 3)]
+    _, b, c = agents = [start(stage, number, **settings) for number in (1, 2, 3)]
     meet(*agents)
-    workers = [start_worker(agent) for agent in agents]
-    within("three workers share the jobs", lambda: share_all_jobs(a, b, c))
+    first, second, third = [Worker(agent, token="secret") for agent in agents]
+    within("three workers share the jobs", lambda: share(JOBS, first, second, third))
 
     c.stop(signal.SIGKILL)
-    within("a worker without its agent gives up its jobs", lambda: share_all_jobs(a, b) and not jobs_at(c))
+    within("a worker without its agent gives up its jobs", lambda: share(JOBS, first, second) and not third.jobs())
     c.start()
-    within("it registers again", lambda: share_all_jobs(a, b, c))
+    within("it registers again", lambda: share(JOBS, first, second, third))
 
-    workers[1].terminate()
-    assert workers[1].wait() == 0 and "worker" not in b.run("service checks"), "a worker that is stopped deregisters"
-    within("the others take over", lambda: share_all_jobs(a, c))
+    second.stop()
+    assert "worker" not in b.run("service checks"), "a worker that is stopped deregisters"
+    within("the others take over", lambda: share(JOBS, first, third))
 
 
-if not NODE.exists():
-    print("skipped: Node.js is not installed (./dev setup, with micromamba)")
-    sys.exit(77)
 play([the_guide_works_as_printed, workers_with_the_token_of_the_guide_survive_mishaps])
