@@ -313,6 +313,13 @@ static void half_know_of_sites(struct story *c, struct hearsay_options *options,
     options->site_tag = number % 2 == 0 ? options->site_tag : NULL;
 }
 
+STORY(the_last_two_hosts_of_a_site_are_not_the_only_accusers_of_the_others)
+{
+    start_calm(c, have_two_sites);
+    switch_off(c, from_to(1, 28));
+    expect_agree_within(c, seconds(13), from_to(29, 60));
+}
+
 STORY(sites_of_any_size_get_news_and_are_watched)
 {
     start_calm(c, have_uneven_sites);
