@@ -5,6 +5,7 @@
 # only for a living member. If the Serf agent is declared failed before that, it stays outside until the seed gets --advertise.
 #
 #     tests/limits/stranded_serf.py build/hearsay
+# Runs without: curl nftables
 import signal
 import sys
 from pathlib import Path
@@ -24,11 +25,11 @@ def a_serf_agent_that_fails_before_the_seed_has_moved_stays_outside(lab: Lab) ->
 
     serf = Machine(lab, "serf", "eth0 lan 192.168.1.1/24").start_witness("192.168.1.1", "-join", "192.168.1.2")
     within("the Serf agent has joined", lambda: "serf" in seed.members())
-    serf.process.send_signal(signal.SIGSTOP)
+    serf.freeze()
     try:
         within("it is declared failed", lambda: "serf" in seed.members("failed"))
     finally:
-        serf.process.send_signal(signal.SIGCONT)
+        serf.thaw()
     throughout(60, "it stays outside", lambda: "serf" not in seed.members())
 
     serf.stop(signal.SIGKILL)

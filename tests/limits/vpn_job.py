@@ -5,6 +5,7 @@
 # run is lost, although every command succeeds. With --advertise at the seed, it arrives.
 #
 #     tests/limits/vpn_job.py build/hearsay [TEST]
+# Runs without: curl nftables serf
 import signal
 import sys
 
