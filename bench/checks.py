@@ -7,22 +7,19 @@ import json
 import os
 import subprocess
 import sys
-import tempfile
 import time
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
+from harness import NET, spawn, work
+
 PROGRAM, SECONDS = sys.argv[1], float(sys.argv[2]) if sys.argv[2:] else 20
-NET = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"
 PEERS = subprocess.check_output(["sh", Path(__file__).parent / "../packaging/peers.sh", "where"], text=True).strip()
 
 
 def start(stack: ExitStack, *words: Any) -> int:
-    process = subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env={**os.environ, "SSL_CERT_FILE": str(pem)})
-    stack.callback(process.wait)
-    stack.callback(process.kill)
-    return process.pid
+    return spawn(*words, owner=stack, env={**os.environ, "SSL_CERT_FILE": str(pem)}).pid
 
 
 def cpu_s(pid: int) -> float:
@@ -30,7 +27,6 @@ def cpu_s(pid: int) -> float:
 
 
 with ExitStack() as outer:
-    work = Path(outer.enter_context(tempfile.TemporaryDirectory()))
     pem, services = work / "web.pem", work / "services.json"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=web", "-addext", f"subjectAltName=IP:{NET}.9",
                     "-keyout", pem, "-out", pem], check=True, capture_output=True)

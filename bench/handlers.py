@@ -4,17 +4,15 @@
 # What a watching handler costs while other services change. handlers.py PROGRAM handlers [FLAGS]
 # Two agents follow the same 10,000 instances. One has handlers for a service and a prefix, and the other has none.
 import json
-import os
 import subprocess
 import sys
 import time
-from contextlib import ExitStack
 from pathlib import Path
 from typing import Callable
 
+from harness import NET, spawn, wait_for
 from rows import IS_QUICK, PROGRAM, missed, row
 
-NET = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"
 OWNERS, INSTANCES_EACH = (1, 2, 3, 4), 2500
 PLAIN, WATCHING = 5, 6
 
@@ -23,20 +21,10 @@ def call(number: int, *words: str, text: str = "") -> "subprocess.CompletedProce
     return subprocess.run([PROGRAM, *words, "--rpc-addr", f"{NET}.{number}:7373"], input=text, capture_output=True, text=True)
 
 
-def wait_for(what: str, condition: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + 300
-    while not condition():
-        if time.monotonic() > deadline:
-            sys.exit(f"bench handlers: waited 300 s in vain until {what}")
-        time.sleep(0.5)
-
-
-def start(stack: ExitStack, number: int, *flags: str) -> int:
+def start(number: int, *flags: str) -> int:
     address = f"{NET}.{number}"
     words = f"agent --node n{number} --bind {address} --rpc-addr {address}:7373 --store --join {NET}.1".split()
-    agent = subprocess.Popen([PROGRAM, *words, *flags], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    stack.callback(agent.wait)
-    stack.callback(agent.kill)
+    agent = spawn(PROGRAM, *words, *flags)
     wait_for(f"n{number} answers", lambda: call(number, "info").returncode == 0)
     return agent.pid
 
@@ -66,18 +54,17 @@ def compare(what: str, pids: list[int], act: Callable[[int], None]) -> None:
 
 
 def main() -> None:
-    with ExitStack() as stack:
-        for owner in OWNERS:
-            start(stack, owner)
-        pids = [start(stack, PLAIN), start(stack, WATCHING, "--event-handler", "service:web,kv:config/=true")]
-        call(1, "service", "register", "web").check_returncode()
-        for owner in OWNERS:
-            register(owner, range(INSTANCES_EACH), 80)
-        wait_for("both have all instances", lambda: min(map(count_instances, (PLAIN, WATCHING))) > len(OWNERS) * INSTANCES_EACH)
-        time.sleep(10)  # the gossip about them ebbs away
+    for owner in OWNERS:
+        start(owner)
+    pids = [start(PLAIN), start(WATCHING, "--event-handler", "service:web,kv:config/=true")]
+    call(1, "service", "register", "web").check_returncode()
+    for owner in OWNERS:
+        register(owner, range(INSTANCES_EACH), 80)
+    wait_for("both have all instances", lambda: min(map(count_instances, (PLAIN, WATCHING))) > len(OWNERS) * INSTANCES_EACH, 0.5)
+    time.sleep(10)  # the gossip about them ebbs away
 
-        compare("CPU beside 10,000 instances at rest", pids, lambda step: None)
-        compare("CPU while 100 of them change each second", pids, lambda step: register(OWNERS[step % len(OWNERS)], range(20), 1000 + step))
+    compare("CPU beside 10,000 instances at rest", pids, lambda step: None)
+    compare("CPU while 100 of them change each second", pids, lambda step: register(OWNERS[step % len(OWNERS)], range(20), 1000 + step))
     sys.exit(1 if missed else 0)
 
 

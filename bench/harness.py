@@ -2,6 +2,7 @@
 #
 # Processes, waits and faults for the benchmarks in Python. Everything on `stack` ends with the benchmark, and so does the folder `work`.
 import atexit
+import ctypes
 import os
 import signal
 import subprocess
@@ -14,6 +15,7 @@ from typing import Any, Callable
 
 NET = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"
 PATIENCE_S = 300
+CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
 
 stack = ExitStack()
 work = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="hearsay-bench.")))
@@ -33,11 +35,11 @@ def spawn(*words: object, log: Path = Path(os.devnull), owner: ExitStack = stack
     return process
 
 
-def soon(is_so: Callable[[], Any], pause_s: float = 0.05, seconds: float = PATIENCE_S) -> Any:
-    """Returns the first true result, or the last false one."""
-    deadline = time.monotonic() + seconds
-    while not (result := is_so()) and time.monotonic() < deadline:
-        time.sleep(pause_s)
+def soon(is_so: Callable[[], Any], pause_s: float = 0.05, seconds: float = PATIENCE_S, slack: float = 0) -> Any:
+    """Returns the first true result, or the last false one. Each pause grows by `slack` times the wait so far."""
+    began = time.monotonic()
+    while not (result := is_so()) and (waited := time.monotonic() - began) < seconds:
+        time.sleep(pause_s + slack * waited)
     return result
 
 
@@ -52,11 +54,13 @@ def freeze(process: "subprocess.Popen[Any]") -> None:
 
 
 def enter_own_network() -> None:
-    """Runs the script again in a network namespace, and returns only there."""
-    if "HEARSAY_OWN_NET" not in os.environ:
-        stack.close()
-        os.execvpe("unshare", ["unshare", "-n" if os.geteuid() == 0 else "-rn", *sys.argv], {**os.environ, "HEARSAY_OWN_NET": "1"})
+    """Moves this process into a new network namespace. An ordinary user becomes root there, which works only while no thread runs."""
+    user, group = os.geteuid(), os.getegid()
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET | (CLONE_NEWUSER if user != 0 else 0)) != 0:
+        sys.exit(f"{sys.argv[0]}: no network namespace: {os.strerror(ctypes.get_errno())}. Run it as root")
 
+    for file, line in (("setgroups", "deny"), ("uid_map", f"0 {user} 1"), ("gid_map", f"0 {group} 1")) if user != 0 else ():
+        Path("/proc/self", file).write_text(line)
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
 

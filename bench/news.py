@@ -11,13 +11,12 @@ import os
 import signal
 import subprocess
 import sys
-import tempfile
 import time
-from contextlib import ExitStack
 from pathlib import Path
 from statistics import mean, median
 from typing import Any, Callable
 
+from harness import enter_own_network, firewall, spawn, wait_for, work
 from rows import IS_QUICK, NAME, PROGRAM, missed, row
 
 SITES = {"sites": [{"name": "a"}, {"name": "b"}, {"name": "c"}], "between": [{"latency": 0.04}]}
@@ -105,14 +104,6 @@ def simulated_changes() -> None:
     row(f"  {some} nodes with two writes a second", "kB/s", crossing_kb(simulate(some, 15, writes, world=SITES)), limit=40)
 
 
-def wait_for(what: str, condition: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + 300
-    while not condition():
-        if time.monotonic() > deadline:
-            sys.exit(f"bench {NAME}: waited 300 s in vain until {what}")
-        time.sleep(0.05)
-
-
 class Cluster:
     """Agents of one program in a net of their own. The kernel counts their gossip with all headers, and leaves out RPC."""
 
@@ -121,7 +112,7 @@ class Cluster:
         self.agents: dict[int, subprocess.Popen[bytes]] = {}
         rules = [f"add counter ip bench {name}"]
         rules += [f"add rule ip bench out ip {end}addr {net}.0/24 th {end}port 7946 counter name {name} accept" for end in "sd"]
-        subprocess.run(["nft", "; ".join(rules)], check=True)
+        firewall(*rules)
 
     def call(self, number: int, command: str, *words: str) -> "subprocess.CompletedProcess[str]":
         return subprocess.run([PROGRAM, command, "--rpc-addr", f"{self.net}.{number}:7373", *words], capture_output=True, text=True)
@@ -130,9 +121,7 @@ class Cluster:
         number = self.started = self.started + 1
         address = f"{self.net}.{number}"
         words = f"agent -node n{number} -bind {address} -rpc-addr {address}:7373".split() + (["-join", f"{self.net}.1"] if self.agents else [])
-        agent = self.agents[number] = subprocess.Popen([self.program, *words, *flags], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        stack.callback(agent.wait)
-        stack.callback(agent.kill)
+        self.agents[number] = spawn(self.program, *words, *flags)
         wait_for(f"n{number} of {self.name} answers", lambda: self.call(number, "members").returncode == 0)
 
     def agrees(self) -> bool:
@@ -154,15 +143,9 @@ class Cluster:
         self.call(1, "tags", "--set", f"version={time.time_ns() % 1000000}").check_returncode()
 
 
-def prepare_network() -> None:
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    subprocess.run(["nft", "add table ip bench; add chain ip bench out { type filter hook output priority 0; }"], check=True)
-
-
 def real_changes() -> None:
     """Both clusters run at the same time. A change costs what they send after it beyond their traffic at rest."""
     count, repeats = (40, 1) if IS_QUICK else (100, 3)
-    prepare_network()
     clusters = Cluster("hearsay", PROGRAM, "127.0.1"), Cluster("serf", os.environ.get("SERF", "serf"), "127.0.2")
 
     def measure(act: Callable[[Cluster], None], seconds: float, idle: list[float]) -> list[float]:
@@ -202,7 +185,6 @@ def sizing() -> None:
     count, seconds = 20, 16
     page = (Path(__file__).parent.parent / "doc/tuning.md").read_text()
     cells = next(line for line in page.splitlines() if line.startswith(f"| {count} |")).split("|")[2:]
-    prepare_network()
     cluster = Cluster("hearsay", PROGRAM, "127.0.1")
     for _ in range(count):
         cluster.start("--store", "--encrypt", "A" * 22 + "==")
@@ -225,11 +207,7 @@ def sizing() -> None:
             row("  the page is off by", "%", 100 * abs(told / real - 1), limit=25)
 
 
-if NAME != "mass" and "HEARSAY_OWN_NET" not in os.environ:
-    unshare = ["unshare", "-n" if os.geteuid() == 0 else "-rn"]
-    os.execvpe("unshare", [*unshare, *sys.argv], {**os.environ, "HEARSAY_OWN_NET": "1", "PATH": os.environ["PATH"] + ":/usr/sbin"})
-signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the agents end too
-with ExitStack() as stack:
-    work = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-    {"mass": mass, "change": change, "sizing": sizing}[NAME]()
+if NAME != "mass":
+    enter_own_network()
+{"mass": mass, "change": change, "sizing": sizing}[NAME]()
 sys.exit(len(missed) > 0)

@@ -9,26 +9,25 @@ import os
 import re
 import resource
 import shutil
-import signal
 import socket
 import subprocess
 import sys
-import tempfile
 import threading
 import time
-from contextlib import ExitStack, suppress
+from contextlib import suppress
 from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 from statistics import median
 from typing import Any, Callable
 
+from harness import NET, spawn, wait_for, work
 from rows import IS_QUICK, NAME, PROGRAM, missed, row
 
 KEY = base64.b64encode(os.urandom(32)).decode()
-ADDRESSES = (f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}.{i}" for i in range(1, 250))
+ADDRESSES = (f"{NET}.{i}" for i in range(1, 250))
 PEERS = subprocess.check_output(["sh", Path(__file__).parent / "../packaging/peers.sh", "where"], text=True).strip()
-os.environ["PATH"] += f":{PEERS}/bin:/usr/sbin"
+os.environ["PATH"] += f":{PEERS}/bin"
 
 
 def output(*words: Any, text: str = "") -> str:
@@ -39,14 +38,12 @@ def figure(pattern: str, text: str) -> float:
     return float(re.findall(pattern, text)[-1])
 
 
-def wait_for(condition: Callable[[], Any], pause_s: float = 0.05) -> Any:
-    deadline = time.monotonic() + 300
-    while time.monotonic() < deadline:
+def await_server(condition: Callable[[], Any], pause_s: float = 0.05) -> Any:
+    def answer() -> Any:
         with suppress(OSError, HTTPException):
-            if result := condition():
-                return result
-        time.sleep(pause_s)
-    sys.exit(f"bench {NAME}: a server was not ready within 300 s")
+            return condition()
+
+    return wait_for("a server is ready", answer, pause_s)
 
 
 @dataclass
@@ -56,10 +53,8 @@ class Server:
     words: list[str]
 
     def __post_init__(self) -> None:
-        self.process = subprocess.Popen(self.words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.process = spawn(*self.words)
         self.http = HTTPConnection(self.address, self.port, timeout=60)
-        stack.callback(self.process.wait)
-        stack.callback(self.process.kill)
 
     def ask(self, method: str, path: str, body: str | None = None) -> bytes:
         """The body of a successful answer, with a blank after it."""
@@ -87,7 +82,7 @@ def hearsay(count: int, flags: str = "--data-dir {work}/{a}", has_key: bool = Tr
         words = f"agent --node {a} --bind {a} --rpc-addr {a}:7373 --http-addr {a}:7380 --store --log-level warn".split() + ["--encrypt", KEY] * has_key
         words += flags.format(a=a, work=work).split() + (["--join", places[0]] if servers else [])
         servers.append(Server(a, 7380, [PROGRAM, *words]))
-        wait_for(lambda: servers[-1].ask("GET", "/readyz"))
+        await_server(lambda: servers[-1].ask("GET", "/readyz"))
     return servers
 
 
@@ -97,7 +92,7 @@ def consul(count: int, *flags: str) -> list[Server]:
     settings = ["-hcl", "disable_update_check=true", "-hcl", "limits{http_max_conns_per_client=9999}", "-hcl", "ports{serf_wan=-1}", *flags]
     servers = [Server(a, 8500, f"consul agent -server -bootstrap-expect {count} -node n{a.split('.')[3]} -bind {a} -client {a} -data-dir {work}/{a} "
                       f"-retry-join {places[0]} -retry-interval 1s -encrypt {KEY} -log-level err".split() + settings) for a in places]
-    wait_for(lambda: servers[0].ask("PUT", "/v1/kv/ready", "1"))
+    await_server(lambda: servers[0].ask("PUT", "/v1/kv/ready", "1"))
     leader: str = json.loads(servers[0].ask("GET", "/v1/status/leader")).split(":")[0]
     return sorted(servers, key=lambda server: server.address != leader)
 
@@ -108,7 +103,7 @@ def etcd(count: int) -> list[Server]:
     servers = [Server(a, 2379, f"etcd --name {a} --data-dir {work}/{a} --listen-client-urls http://{a}:2379 --advertise-client-urls http://{a}:2379 "
                       f"--listen-peer-urls http://{a}:2380 --initial-advertise-peer-urls http://{a}:2380 --initial-cluster {cluster}".split())
                for a in places]
-    wait_for(lambda: b"true" in servers[0].ask("GET", "/health"))
+    await_server(lambda: b"true" in servers[0].ask("GET", "/health"))
     return servers
 
 
@@ -117,7 +112,7 @@ def redis(name: str, count: int) -> list[Server]:
     places = [next(ADDRESSES) for _ in range(count)]
     servers = [Server(a, 6379, f"{name}-server --bind {a} --protected-mode no --dir {work} --dbfilename {a}.rdb --repl-diskless-sync-delay 0".split()
                       + ["--save", ""] + ["--replicaof", places[0], "6379"] * (a != places[0])) for a in places]
-    wait_for(lambda: subprocess.run([f"{name}-cli", "-h", places[0], "info"], capture_output=True).stdout.count(b"state=online") == count - 1)
+    await_server(lambda: subprocess.run([f"{name}-cli", "-h", places[0], "info"], capture_output=True).stdout.count(b"state=online") == count - 1)
     return servers
 
 
@@ -187,7 +182,7 @@ def write_keys(first: int, count: int) -> Path:
 
 def await_keys(servers: list[Server], count: int) -> None:
     for server in servers:
-        wait_for(lambda: json.loads(server.ask("GET", "/v1/store"))["store"]["entries"] >= count, 0.002)
+        await_server(lambda: json.loads(server.ask("GET", "/v1/store"))["store"]["entries"] >= count, 0.002)
 
 
 def burst() -> None:
@@ -241,14 +236,14 @@ def pipe_to_agents(agents: list[Server], writes: list[Write], entries: int) -> N
             left -= answers.count(mark)
             tail = answers[1 - len(mark):]
 
-    wait_for(lambda: all(store_figure(agent, "entries") == entries for agent in agents), 0.2)
+    await_server(lambda: all(store_figure(agent, "entries") == entries for agent in agents), 0.2)
 
 
 def pipe_to_redis(name: str, servers: list[Server], writes: list[Write], entries: int) -> None:
     commands = (["DEL", k] if value is None else ["SET", k, value] for k, value in writes)
     text = "".join(f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words) for words in commands)
     output(f"{name}-cli", "-h", servers[0].address, "--pipe", text=text)
-    wait_for(lambda: all(int(output(f"{name}-cli", "-h", server.address, "dbsize")) == entries for server in servers), 0.2)
+    await_server(lambda: all(int(output(f"{name}-cli", "-h", server.address, "dbsize")) == entries for server in servers), 0.2)
 
 
 def settled_mib(servers: list[Server], meanwhile: Callable[[], Any] = lambda: None) -> float:
@@ -280,7 +275,7 @@ def replicate() -> None:
         pipe_to_agents(agents, writes, first + each)
         if name:
             pipe_to_redis(name, servers, writes, first + each)
-    wait_for(lambda: all(store_figure(agent, "unsettled") == 0 for agent in agents), 1)
+    await_server(lambda: all(store_figure(agent, "unsettled") == 0 for agent in agents), 1)
     ours, theirs = ((cpu_s(nodes) - before) * 1e6 / len(keys) for nodes, before in ((agents, ours), (servers, theirs)))
 
     is_judged = name != "" and not IS_QUICK
@@ -296,7 +291,7 @@ def replicate() -> None:
     for first in range(0, len(keys), each):
         writes = [(k, None) for i, k in enumerate(keys[first:first + each]) if i % 10 != 0]
         pipe_to_agents(agents, writes, len(keys) - (first + each) * 9 // 10)
-    wait_for(lambda: write_steady_key() and all(store_figure(agent, "tombstones") == 0 for agent in agents), 0.2)
+    await_server(lambda: write_steady_key() and all(store_figure(agent, "tombstones") == 0 for agent in agents), 0.2)
     [fresh] = hearsay(1, f"{flags} --join {agents[0].address}", has_key=False)
     await_keys([fresh], len(keys) // 10)
     after = settled_mib(agents, write_steady_key)
@@ -314,9 +309,9 @@ def start() -> None:
         new = Server(old.address, old.port, old.words)
         last = key(count - 1)
         if name == "etcd":
-            wait_for(lambda: b"kvs" in new.ask("POST", "/v3/kv/range", json.dumps({"key": b64(last)})))
+            await_server(lambda: b"kvs" in new.ask("POST", "/v3/kv/range", json.dumps({"key": b64(last)})))
         else:
-            wait_for(lambda: new.ask("GET", f"/v1/kv/{last}"))
+            await_server(lambda: new.ask("GET", f"/v1/kv/{last}"))
         costs[name] = cpu_s([new]), new.mib("VmHWM")
         new.process.kill()
     ours = costs.pop("hearsay")
@@ -403,7 +398,7 @@ def send() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         for i in range(copies):
             with socket.create_connection(listener.getsockname()) as out, listener.accept()[0] as into:
-                writer = subprocess.Popen(["dd", f"of={work}/copy{i}", "bs=128K", "conv=fsync", "status=none"], stdin=into.fileno())
+                writer = spawn("dd", f"of={work}/copy{i}", "bs=128K", "conv=fsync", "status=none", stderr=None, stdin=into.fileno())
                 subprocess.run(["dd", f"if={work}/item", "bs=128K", "status=none"], stdout=out.fileno(), check=True)
             writer.wait()
     floor = 2 * aes + sha + (sum(os.times()[:4]) - before) * 1e9 / size / copies
@@ -426,9 +421,6 @@ def packet() -> None:
 
 
 BENCHMARKS = {function.__name__: function for function in (kv, burst, replicate, start, expired, watchers, answers, send, packet)}
-signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the servers end too
 resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-with ExitStack() as stack:
-    work = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-    BENCHMARKS[NAME]()
+BENCHMARKS[NAME]()
 sys.exit(len(missed) > 0)

@@ -8,26 +8,13 @@ import json
 import os
 import subprocess
 import sys
-import tempfile
-import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
-from pathlib import Path
-from typing import Callable
 
-import own_network
+from harness import enter_own_network, firewall, spawn, wait_for, work
 from rows import IS_QUICK, PROGRAM, missed, row
 
 AGENTS = 20
 QUERIES = int(os.environ.get("QUERIES", 10 if IS_QUICK else 100))
-
-
-def wait_for(what: str, holds: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + 120
-    while not holds():
-        if time.monotonic() > deadline:
-            sys.exit(f"bench queries: waited 120 s in vain until {what}")
-        time.sleep(0.1)
 
 
 class Cluster:
@@ -47,8 +34,7 @@ class Cluster:
         words = f"agent -node n{number} -bind {address} -rpc-addr {address}:7373".split()
         words += ["-event-handler", f"query:up=echo >>{self.runs}; echo yes", *(["-join", f"{self.net}.1"] if number > 1 else [])]
 
-        process = stack.enter_context(subprocess.Popen([self.program, *words], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
-        stack.callback(process.kill)
+        spawn(self.program, *words)
         wait_for(f"{self.program} answers at {address}", lambda: "alive" in self.call(number, "members"))
 
     def count_incomplete_queries(self) -> int:
@@ -62,7 +48,7 @@ class Cluster:
 def main() -> None:
     ours, serf = Cluster("127.0.1", PROGRAM), Cluster("127.0.2", os.environ.get("SERF", "serf"))
 
-    subprocess.run(["nft", "add rule ip bench in udp dport 7946 numgen random mod 20 eq 0 drop"], check=True)
+    firewall("add rule ip bench in udp dport 7946 numgen random mod 20 eq 0 drop")
     with ThreadPoolExecutor() as pool:
         incomplete, theirs = pool.map(Cluster.count_incomplete_queries, (ours, serf))
 
@@ -70,8 +56,6 @@ def main() -> None:
     row("handlers that ran twice", "", ours.count_repeated_runs(), "serf", serf.count_repeated_runs(), limit=0)
 
 
-own_network.enter()
-with ExitStack() as stack:
-    work = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-    main()
+enter_own_network()
+main()
 sys.exit(len(missed) > 0)

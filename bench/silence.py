@@ -7,18 +7,16 @@
 import csv
 import os
 import random
-import signal
 import subprocess
 import sys
-import tempfile
 import time
-from contextlib import ExitStack, closing
+from contextlib import closing
 from http.client import HTTPConnection
 from pathlib import Path
 from statistics import mean
 from typing import Callable, Iterator
 
-import own_network
+from harness import enter_own_network, firewall, freeze, spawn, wait_for, work
 from rows import IS_QUICK, PROGRAM, missed, row
 
 AGENTS = 20
@@ -27,26 +25,19 @@ SETTLING_S = 8
 HAPROXY_CONFIG = Path(__file__).parent.parent / "examples/haproxy/haproxy.cfg"
 
 
-def wait_for(what: str, *conditions: Callable[[], bool]) -> list[float]:
+def seconds_until(what: str, *conditions: Callable[[], bool]) -> list[float]:
     """Returns the seconds until each condition held."""
     began = time.monotonic()
     took: dict[int, float] = {}
-    while len(took) < len(conditions):
-        if time.monotonic() > began + 120:
-            sys.exit(f"bench silence: waited 120 s in vain until {what}")
 
-        time.sleep(0.05)
+    def have_all_held() -> bool:
         for i, holds in enumerate(conditions):
             if i not in took and holds():
                 took[i] = time.monotonic() - began
+        return len(took) == len(conditions)
+
+    wait_for(what, have_all_held)
     return [took[i] for i in sorted(took)]
-
-
-def spawn(log: Path, *words: str) -> "subprocess.Popen[bytes]":
-    with log.open("wb") as file:
-        process = stack.enter_context(subprocess.Popen(words, stdout=file, stderr=file))
-    stack.callback(process.kill)
-    return process
 
 
 class Cluster:
@@ -66,7 +57,7 @@ class Cluster:
         self.newest += 1
         address = f"{self.net}.{self.newest}"
         words = f"agent -node n{self.newest} -bind {address} -rpc-addr {address}:7373".split()
-        self.process = spawn(self.log(self.newest), self.program, *words, *join, *self.flags, *flags)
+        self.process = spawn(self.program, *words, *join, *self.flags, *flags, log=self.log(self.newest))
         wait_for(f"{' '.join([self.program, *self.flags])} answers at {address}", lambda: self.call_newest("members"))
 
     def have_logged(self, text: str) -> Iterator[bool]:
@@ -88,7 +79,7 @@ class Balancer:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.host = cluster, f"{cluster.net}.1"
         cluster.add_agent("--dns-addr", f"{self.host}:8600")
-        spawn(work / f"{self.host}.haproxy", "env", f"HEARSAY_DNS={self.host}:8600", f"WEB={self.host}:8080", f"FIGURES={self.host}:8404",
+        spawn("env", f"HEARSAY_DNS={self.host}:8600", f"WEB={self.host}:8080", f"FIGURES={self.host}:8404",
               "haproxy", "-f", str(HAPROXY_CONFIG))
         self.register_newest(1)
 
@@ -115,16 +106,16 @@ def fail_once(clusters: list[Cluster], balancers: list[Balancer]) -> list[float]
         cluster.add_agent()
     for balancer in balancers:
         balancer.register_newest(2)
-    wait_for("all know the new agent", *(cluster.knows_newest for cluster in clusters))
+    seconds_until("all know the new agent", *(cluster.knows_newest for cluster in clusters))
     time.sleep(SETTLING_S + random.uniform(0, 2))
 
     # The processes are only stopped, because the kernel would close the connections of a killed one.
     hosts = ", ".join(f"{cluster.net}.{cluster.newest}" for cluster in clusters)
-    subprocess.run(["nft", "; ".join(f"add rule ip bench in ip {end} {{ {hosts} }} drop" for end in ("saddr", "daddr"))], check=True)
+    firewall("; ".join(f"add rule ip bench in ip {end} {{ {hosts} }} drop" for end in ("saddr", "daddr")))
     for cluster in clusters:
-        cluster.process.send_signal(signal.SIGSTOP)
+        freeze(cluster.process)
 
-    return wait_for("all notice the failure", *(cluster.knows_failure for cluster in clusters), *(b.has_dropped for b in balancers))
+    return seconds_until("all notice the failure", *(cluster.knows_failure for cluster in clusters), *(b.has_dropped for b in balancers))
 
 
 def main() -> None:
@@ -143,8 +134,6 @@ def main() -> None:
     row("false verdicts", "", clusters[0].false_verdicts(), "option off", clusters[1].false_verdicts(), limit=0)
 
 
-own_network.enter()
-with ExitStack() as stack:
-    work = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-    main()
+enter_own_network()
+main()
 sys.exit(len(missed) > 0)

@@ -11,7 +11,6 @@ import json
 import math
 import os
 import shutil
-import signal
 import socket
 import struct
 import subprocess
@@ -23,6 +22,7 @@ from http.client import HTTPConnection
 from pathlib import Path
 from typing import Callable
 
+from harness import enter_own_network, soon, spawn
 from rows import IS_QUICK, PROGRAM, missed, row
 
 SIZES = 100, 1000, 2000, 5000, 20_000, 200_000, 1_000_000
@@ -39,11 +39,7 @@ CLONE_NEWNET, TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x40000000, 0x400454CA, 0x1, 0x100
 def seconds_until(is_so: Callable[[], object]) -> float:
     """Infinite if it does not come true."""
     began = time.monotonic()
-    while (waited := time.monotonic() - began) < PATIENCE_S:
-        if is_so():
-            return time.monotonic() - began
-        time.sleep(0.001 + waited / 100)
-    return math.inf
+    return time.monotonic() - began if soon(is_so, 0.001, PATIENCE_S, slack=0.01) else math.inf
 
 
 def require(what: str, is_so: Callable[[], object]) -> None:
@@ -70,12 +66,12 @@ class Link(ExitStack):
         return descriptor
 
     def make_end(self, address: str) -> int:
-        check_call(LIBC.unshare(CLONE_NEWNET))
+        enter_own_network()
         self.spaces[address] = self.open("/proc/self/ns/net", os.O_RDONLY)
 
         device = self.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK)
         fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH22x", b"line", IFF_TUN | IFF_NO_PI))
-        for command in "link set lo up", f"address add {address}/24 dev line", "link set line up txqueuelen 10000":
+        for command in f"address add {address}/24 dev line", "link set line up txqueuelen 10000":
             subprocess.run(["ip", *command.split()], check=True)
         return device
 
@@ -84,9 +80,7 @@ class Link(ExitStack):
         check_call(LIBC.setns(self.spaces[address], CLONE_NEWNET))
 
     def spawn(self, *words: object, descriptors: list[int] | None = None) -> None:
-        process = subprocess.Popen([str(word) for word in words], stdout=subprocess.DEVNULL, pass_fds=descriptors or ())
-        self.callback(process.wait)
-        self.callback(process.kill)
+        spawn(*words, owner=self, stderr=None, pass_fds=descriptors or ())
 
     def least_s(self, size: int) -> float:
         return self.delay_s + size / self.rate
@@ -244,7 +238,6 @@ def sweep(round_trip_ms: int) -> None:
                 row(what, "ms", time_ms, PEER, theirs.warm_burst_s(count, size) * 1e3)
 
 
-signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the servers end too
 goals()
 for round_trip in () if IS_QUICK else ROUND_TRIPS_MS:
     sweep(round_trip)
