@@ -7,6 +7,9 @@ if [ -s "$1/left-out" ]; then
     awk -F '\t' '{ print "left out: " $1 ": needs " $2 }
         END { print "./dev test --all installs what these " NR " tests need, and runs them too." }' "$1/left-out"
 fi
+if [ -s "$1/meson-logs/times" ]; then # the second line of `times` has the children's user and system time
+    awk -F '[ms ]+' 'NR == 2 { printf "The tests used %.0f s of CPU.\n", 60 * ($1 + $3) + $2 + $4 }' "$1/meson-logs/times"
+fi
 is_confined=0
 unshare -m -n true 2>/dev/null || is_confined=1
 awk -v is_confined=$is_confined '

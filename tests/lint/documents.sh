@@ -62,7 +62,7 @@ benchmarks="$(sed -n 's/^all=.\(.*\).$/\1/p' bench/run.sh | xargs) switch blocke
 for name in $(grep -oh '\./dev bench [a-z -]*' $pages | sed 's/.* bench //;s/--.*//'); do
     echo " $benchmarks " | grep -q -F -e " $name " || complain "no such benchmark: ./dev bench $name"
 done
-for package in $(sed -n "/^packages='/,/'\$/p" dev | sed "s/^packages='//;s/'\$//"); do
+for package in $(sed -n "s/^for_[a-z_]*='\(.*\)'\$/\1/p" dev); do
     grep -q -w -e "$package" HACKING.md || complain "HACKING.md does not explain the package $package"
 done
 rows=$(sed -n '/^## What it costs/,/^## When to choose it/{/^|/p}' README.md)
