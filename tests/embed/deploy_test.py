@@ -1,15 +1,18 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
+# Runs without: iproute2
 """Replaces all members of the example cache one by one, at new addresses, while each takes writes and reads. deploy_test.py CACHE"""
 
 import itertools
-import os
 import signal
 import subprocess
 import sys
 
-NET = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"
+sys.path.insert(1, f"{sys.path[0]}/../lib")
+from stage import NET, Stage
+
 SIZE = 3
+stage = Stage()
 started: list["Member"] = []
 values: dict[str, str] = {}
 steps = itertools.count()
@@ -21,7 +24,7 @@ class Member:
         self.name = f"cache{number}"
         self.events: set[str] = set()
         command = [sys.argv[1], self.name, f"{NET}.{number}", f"{NET}.{max(1, number - 1)}"]
-        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.process = stage.spawn(self.name, command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         started.append(self)
 
     def next_answer(self) -> str:
@@ -80,8 +83,5 @@ def main() -> None:
 
 
 signal.signal(signal.SIGTERM, signal.default_int_handler)  # a timeout shows where it waits
-try:
+with stage:
     main()
-finally:
-    for each in started:
-        each.process.kill()

@@ -4,6 +4,7 @@
 # Runs the first program of each embedding guide as printed, with the guide's own commands: three copies, in every order of starts. Then
 # one copy gets SIGTERM and another SIGKILL. Only the loopback address differs, so that all orders can run at once.
 # Arguments: hearsay, and the example own_thread.
+# Runs without: iproute2
 import itertools
 import os
 import re

@@ -5,23 +5,18 @@
 # Arguments: the example one_call, and no_netlink.
 import contextlib
 import os
-import shutil
-import signal
 import socket
 import subprocess
 import sys
-import time
 import unittest
 from pathlib import Path
 
 import hearsay
-from programs import PATIENCE_S, ProgramTest, within
+from programs import PATIENCE_S, ProgramTest
+from own_host import enter
+from stage import freeze, throughout, within
 
-if "HEARSAY_OWN_NET" not in os.environ:
-    if not shutil.which("dnsmasq") or subprocess.run(["unshare", "-n", "-m", "true"]).returncode != 0:
-        print("skipped: needs dnsmasq and namespaces")
-        sys.exit(77)
-    os.execvpe("unshare", ["unshare", "-n", "-m", sys.executable, "-B", *sys.argv], {**os.environ, "HEARSAY_OWN_NET": "1"})
+enter("command -v dnsmasq")
 
 ONE_CALL, NO_NETLINK = os.path.abspath(sys.argv.pop(1)), os.path.abspath(sys.argv.pop(1))
 
@@ -102,13 +97,11 @@ class Hosts(ProgramTest):
             return {member.status for judge in judges for member in judge.members() if member.name == "paused"}
 
         self.take_all_ports()
-        paused.send_signal(signal.SIGSTOP)
+        freeze(paused.pid)
         within("the pause is noticed", lambda: hearsay.Status.ALIVE not in statuses())
 
-        end = time.monotonic() + 3  # a verdict by unreachable_ms takes about a second
-        while time.monotonic() < end:
-            self.assertEqual(statuses(), {hearsay.Status.SUSPECT})
-            time.sleep(0.1)
+        # A verdict by unreachable_ms takes about a second.
+        throughout(3, "it is only suspected", lambda: statuses() == {hearsay.Status.SUSPECT}, pause_s=0.1)
 
     def test_a_host_without_free_ports_convicts_nobody(self):
         self.expect_no_verdict_without_ports("127.0.0.1")
@@ -150,5 +143,4 @@ class Hosts(ProgramTest):
         self.assertRaisesRegex(hearsay.Error, "not found", node.join, "srv:_gossip._tcp.none.shop.test")
 
 
-shell("ip link set lo up")
 unittest.main()

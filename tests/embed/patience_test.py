@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
+# Runs without: iproute2
 """Real nodes that must wait for each other: a slow reader, a handover after a leave, and a join that gets no answer.
 
 patience_test.py PROGRAM LIBRARY
@@ -7,7 +8,6 @@ patience_test.py PROGRAM LIBRARY
 import ctypes
 import os
 import socket
-import subprocess
 import sys
 import time
 import unittest
@@ -21,16 +21,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / 'bindings/python'))
 
 import hearsay  # noqa: E402
 from hearsay.native import library  # noqa: E402
+from programs import NET, ProgramTest, within  # noqa: E402
+from stage import freeze  # noqa: E402
 
-NET = f'127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}'
 PATIENCE = 60
-
-
-def until(condition):
-    deadline = time.monotonic() + PATIENCE
-    while not condition():
-        assert time.monotonic() < deadline, 'it does not happen in time'
-        time.sleep(0.05)
 
 
 def next_event(node, kind):
@@ -46,14 +40,14 @@ def is_ready(address):
         return False
 
 
-class Patience(unittest.TestCase):
+class Patience(ProgramTest):
     def start(self, count, first):
         nodes = [hearsay.Node(f'n{i}', bind=f'{NET}.{first + i}', leave_propagate_ms=0) for i in range(count)]
         for node in nodes:
             self.addCleanup(node.close)
         for node in nodes[1:]:
             node.join(f'{NET}.{first}')
-        until(lambda: all(len(node.members()) == count for node in nodes))
+        within('all meet', lambda: all(len(node.members()) == count for node in nodes))
         return nodes
 
     def test_a_steady_reader_loses_nothing(self):
@@ -82,7 +76,7 @@ class Patience(unittest.TestCase):
     def test_an_agent_stays_ready_during_a_join(self):
         host, rpc = f'{NET}.21', ['--rpc-addr', f'{NET}.21:7373']
         agent = self.run_beside('agent', '--node', 'lone', '--bind', host, '--http-addr', f'{host}:7380', *rpc)
-        until(lambda: is_ready(f'{host}:7380') or agent.poll() is not None)
+        within('the agent is ready', lambda: is_ready(f'{host}:7380') or agent.poll() is not None)
 
         with socket.create_server((f'{NET}.22', 7946)) as silent:
             silent.settimeout(PATIENCE)
@@ -90,11 +84,18 @@ class Patience(unittest.TestCase):
             with silent.accept()[0]:
                 self.assertTrue(is_ready(f'{host}:7380'))
 
+    def test_a_leave_warns_of_events_that_nobody_has_confirmed(self):
+        with hearsay.Node('sender', bind=f'{NET}.31') as node:
+            agent = self.run_beside('agent', '--bind', f'{NET}.32', '--rpc-addr', f'{NET}.32:7373', '--join', node.address)
+            within('they meet', lambda: len(node.members()) == 2)
+            freeze(agent.pid)
+            node.send_event('done')
+            with self.assertLogs('hearsay', 'WARNING') as logs:
+                node.close()
+        self.assertIn('no member has confirmed', logs.output[0])
+
     def run_beside(self, *words):
-        process = subprocess.Popen([PROGRAM, *words], stdout=subprocess.DEVNULL)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return process
+        return self.stage.spawn(words[0], [PROGRAM, *words])
 
 
 unittest.main(argv=sys.argv[:1])

@@ -3,6 +3,7 @@
 #
 # A node does not harm the process around it: at a fork, without standard streams, and while Python shuts down.
 # Argument: the example one_call.
+# Runs without: iproute2
 import os
 import sys
 import unittest

@@ -4,34 +4,24 @@
 import os
 import subprocess
 import sys
-import tempfile
-import time
 import unittest
 from pathlib import Path
 
+sys.path.insert(1, str(Path(__file__).resolve().parents[1] / "lib"))
+from stage import NET, PATIENCE_S, Stage, within
+
 ROOT = Path(__file__).resolve().parents[2]
-NET = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"
-PATIENCE_S = 60
-
-
-def within(what, is_so):
-    end = time.monotonic() + PATIENCE_S
-    while not is_so():
-        assert time.monotonic() < end, f"waited in vain: {what}"
-        time.sleep(0.05)
 
 
 class ProgramTest(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.work = Path(folder.name)
+        self.stage = Stage()
+        self.addCleanup(self.stage.close)
+        self.work = self.stage.work
 
     def spawn(self, *words, **options):
-        process = subprocess.Popen(words, **{"cwd": self.work, "text": True, **options})
-        self.addCleanup(process.__exit__, None, None, None)
-        self.addCleanup(process.kill)
-        return process
+        """Its output goes to that of the test."""
+        return self.stage.spawn(Path(os.devnull), words, **{"cwd": self.work, "text": True, "stdout": None, "stderr": None, **options})
 
     def run_python(self, program, *words, python=sys.executable):
         """Returns what the program prints. It must end by itself, with the exit code 0 and without a complaint."""

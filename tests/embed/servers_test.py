@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # The Python package under gevent, eventlet and gunicorn. They come from Debian, so the programs run with Debian's Python.
+# Runs without: iproute2
 import re
 import signal
 import subprocess

@@ -22,9 +22,8 @@ alertmanager() {
     shift
     mkdir "$work/am$number"
     # the heap it reserves is not needed here
-    prometheus-alertmanager --config.file="$work/am.yml" --storage.path="$work/am$number" --web.listen-address="$net.$number:9093" \
-        --cluster.listen-address="$net.$number:9094" --cluster.pushpull-interval=1h "$@" >>"$work/am$number.log" 2>&1 &
-    pid=$!
+    spawn "am$number" prometheus-alertmanager --config.file="$work/am.yml" --storage.path="$work/am$number" --web.listen-address="$net.$number:9093" \
+        --cluster.listen-address="$net.$number:9094" --cluster.pushpull-interval=1h "$@"
 }
 
 # looks COMMAND CODE PATTERN ARGUMENTS…

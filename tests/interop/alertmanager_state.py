@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
+# Runs without: iproute2
 """A program carries the silences of a real Alertmanager to new, empty ones by push/pull. alertmanager_state.py LIBRARY
 
 Only one Alertmanager runs at a time, so a silence can come from nowhere else."""
@@ -11,35 +12,23 @@ import os
 import pathlib
 import shutil
 import signal
-import subprocess
 import sys
-import tempfile
-import time
 
 os.environ["HEARSAY_LIBRARY"] = os.path.abspath(sys.argv[1])
 sys.dont_write_bytecode = True
+sys.path.insert(1, f"{sys.path[0]}/../lib")
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "bindings/python"))
 import hearsay
+from stage import NET, PATIENCE_S, Stage, within
 
-NET = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"
-PATIENCE_S = 90
 COMMENT = os.urandom(50000).hex()  # far too large for a broadcast, so the node cannot relay it
 SILENCE = {"matchers": [{"name": "job", "value": "web", "isRegex": False}], "createdBy": "test", "comment": COMMENT,
            "startsAt": "2020-01-01T00:00:00Z", "endsAt": "2099-01-01T00:00:00Z"}
 
 
-def within(what, holds):
-    end = time.monotonic() + PATIENCE_S
-    while time.monotonic() < end:
-        with contextlib.suppress(OSError):
-            if holds():
-                return
-        time.sleep(0.1)
-    sys.exit(f"not within {PATIENCE_S} s: {what}")
-
-
 def silences(host, new=None):
-    with contextlib.closing(http.client.HTTPConnection(host, 9093, timeout=PATIENCE_S)) as connection:
+    """Returns None while Alertmanager does not listen."""
+    with contextlib.suppress(ConnectionError), contextlib.closing(http.client.HTTPConnection(host, 9093, timeout=PATIENCE_S)) as connection:
         connection.request("POST" if new else "GET", "/api/v2/silences", new and json.dumps(new), {"Content-Type": "application/json"})
         return json.load(connection.getresponse())
 
@@ -47,16 +36,12 @@ def silences(host, new=None):
 @contextlib.contextmanager
 def alertmanager(number, *flags):
     host = f"{NET}.{number}"
-    with tempfile.TemporaryDirectory() as folder:
-        pathlib.Path(folder, "am.yml").write_text("route:\n  receiver: none\nreceivers:\n  - name: none\n")
-        process = subprocess.Popen(["prometheus-alertmanager", f"--config.file={folder}/am.yml", f"--storage.path={folder}",
-                                    f"--web.listen-address={host}:9093", f"--cluster.listen-address={host}:9094", *flags])
-        try:
-            within("Alertmanager starts", lambda: isinstance(silences(host), list))
-            yield host
-        finally:
-            process.kill()
-            process.wait()
+    with Stage() as stage:
+        (stage.work / "am.yml").write_text("route:\n  receiver: none\nreceivers:\n  - name: none\n")
+        stage.spawn("alertmanager", ["prometheus-alertmanager", f"--config.file={stage.work}/am.yml", f"--storage.path={stage.work}",
+                                     f"--web.listen-address={host}:9093", f"--cluster.listen-address={host}:9094", *flags], stderr=None)
+        within("Alertmanager starts", lambda: isinstance(silences(host), list))
+        yield host
 
 
 def expect_silence(host, silence_id):

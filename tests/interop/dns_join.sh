@@ -24,8 +24,8 @@ names() {
         kill -9 "$server"
         wait "$server" 2>/dev/null
     fi
-    dnsmasq --keep-in-foreground --conf-file=/dev/null --pid-file= --no-hosts --no-resolv --user=root --listen-address=127.0.0.1 --bind-interfaces \
-        --local=/test/ "$@" >>"$work/dnsmasq.log" 2>&1 &
+    spawn dnsmasq dnsmasq --keep-in-foreground --conf-file=/dev/null --pid-file= --no-hosts --no-resolv --user=root --listen-address=127.0.0.1 --bind-interfaces \
+        --local=/test/ "$@"
     server=$!
 }
 
@@ -34,6 +34,7 @@ ours h1 1 --bind "$net.1:17946"
 h1=$pid
 ours h2 2 --retry-join srv:_hearsay._tcp.test --retry-interval 1s
 ours h3 3 --retry-join pods.test --retry-interval 1s
+h3=$pid
 for number in 1 2 3; do
     answers $number
 done
@@ -46,7 +47,7 @@ within "by SRV, with its port" sees 2 h1 alive
 within "by name" sees 3 h1 alive
 
 # everybody else ends, and somebody comes back with another name and address
-kill -9 "$h1" "$pid"
+kill -9 "$h1" "$h3"
 within "h1 is gone" sees 2 h1 failed
 within "h3 is gone" sees 2 h3 failed
 ours h4 4
@@ -115,25 +116,26 @@ metrics_go_to() {
 }
 names --address=/stats.test/"$net.13"
 ours h12 12 --statsd stats.test:8125
+h12=$pid
 within "metrics are sent" metrics_go_to "$net.13:8125"
 names --address=/stats.test/"$net.14"
 within "and to the new address" metrics_go_to "$net.14:8125"
-kill -9 "$pid"
+kill -9 "$h12"
 
 # Files beyond the 1,023rd, which select() does not know: SRV records are looked up all the same. perl keeps them open for the agent.
 # shellcheck disable=SC3045 # every shell of Linux has it
 if ulimit -n 4096 2>/dev/null && command -v perl >/dev/null; then
     names --srv-host=_hearsay._tcp.test,c.test,7946,1 --address=/c.test/"$net.5"
     # shellcheck disable=SC2016,SC2086 # for perl, and a command with flags
-    perl -e '$^F = 4095; open($f[$_], "<", "/dev/null") for 0 .. 1300; exec @ARGV' $AGENT --node h9 --bind "$net.9" --rpc-addr "$net.9:7373" \
-        --profile local --retry-join srv:_hearsay._tcp.test >>"$work/h9.log" 2>&1 &
+    spawn h9 perl -e '$^F = 4095; open($f[$_], "<", "/dev/null") for 0 .. 1300; exec @ARGV' $AGENT --node h9 --bind "$net.9" --rpc-addr "$net.9:7373" \
+        --profile local --retry-join srv:_hearsay._tcp.test
     within "by SRV with 1,300 open files" sees 9 h5 alive
     [ -e "/proc/$!/fd/1300" ] || fail "the files are open"
 fi
 
 # A name server that says nothing: lookups wait for it, and neither the disk nor a check waits for them.
 echo 'options timeout:30 attempts:1' >>"$work/resolv.conf"
-kill -STOP "$server"
+freeze "$server"
 echo '{"services": [{"name": "web", "checks": [{"tcp": "'"$net.10"':7373", "interval": "200ms"}]}]}' >"$work/web.json"
 # shellcheck disable=SC2046 # a flag for each
 ours h10 10 --data-dir "$work/h10" --store --config-file "$work/web.json" $(printf -- '--retry-join silent%s.test ' 1 2 3 4 5 6)
@@ -141,7 +143,7 @@ answers 10
 "$HEARSAY" kv put --rpc-addr "$net.10:7373" key value || fail "a write while lookups wait"
 within "a check runs while lookups wait" has_line "$work/h10.log" "check 'tcp' is passing"
 has_line "$work/h10.log" 'Join failed' && fail "the lookups were over already"
-kill -CONT "$server"
+thaw "$server"
 
 # one that is already joined is not asked about again; nonsense is said at once
 "$HEARSAY" join -rpc-addr="$net.4:7373" srv:_none._tcp.test >"$work/out" 2>&1 && fail "join of nobody"

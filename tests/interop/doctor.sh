@@ -76,10 +76,10 @@ for number in 11 12; do
 done
 h12=$pid
 within "h11 sees h12" sees 11 h12 alive
-kill -STOP "$h12"
+freeze "$h12"
 finds frozen '^problem +h12 at .* accepts connections but sends nothing' "$net.11"
 within "suspected" shows suspected '^warning +h12 is currently suspected' --timeout 200 "$net.11"
-kill -CONT "$h12"
+thaw "$h12"
 within "h12 is well again" says 0 '^2 of 2 members reported .*they agree' "$net.11"
 kill -9 "$h12"
 finds unreachable '^problem +h12 does not answer at .*, but 1 of 1 members consider it alive' "$net.11"

@@ -12,8 +12,7 @@ liar=$3
 . "$(dirname "$0")/doctor_lib.sh"
 
 lies() { # HOW NUMBER [FILE [STATE]]: a liar at $net.NUMBER; its process is $pid
-    "$liar" "$1" "$net.$2:7946" ${3+"$3"} ${4+"$4"} >>"$work/liar.log" 2>&1 &
-    pid=$!
+    spawn liar "$liar" "$1" "$net.$2:7946" ${3+"$3"} ${4+"$4"}
     within "the liar listens" sh -c "ss -Hltn src $net.$2 | grep -q 7946"
 }
 incarnation() { # NAME: as the agent at 21 has it

@@ -43,9 +43,8 @@ publish() { # NAMESPACE...: of the pods 1, 2 and 3. Both namespaces call their s
 alertmanager() { # NUMBER FLAGS...
     number=$1
     shift
-    prometheus-alertmanager --config.file="$work/am.yml" --storage.path="$(mktemp -d "$work/am.XXXXXX")" --web.listen-address="$net.$number:9093" \
-        --cluster.listen-address="$net.$number:9094" --cluster.pushpull-interval=5s "$@" >>"$work/am$number.log" 2>&1 &
-    pid=$!
+    spawn "am$number" prometheus-alertmanager --config.file="$work/am.yml" --storage.path="$(mktemp -d "$work/am.XXXXXX")" --web.listen-address="$net.$number:9093" \
+        --cluster.listen-address="$net.$number:9094" --cluster.pushpull-interval=5s "$@"
     within "Alertmanager $number listens" "$HEARSAY" inspect "$net.$number:9094"
 }
 
@@ -74,9 +73,8 @@ expect 1 'The process of am-3 is gone' "$net.1:9094"
 server() { # NUMBER FLAGS...
     number=$1
     shift
-    consul agent -server -node "c$number" -bind "$net.$number" -client "$net.$number" -data-dir "$work/c$number" \
-        -hcl 'disable_update_check = true' "$@" >>"$work/c$number.log" 2>&1 &
-    pid=$!
+    spawn "c$number" consul agent -server -node "c$number" -bind "$net.$number" -client "$net.$number" -data-dir "$work/c$number" \
+        -hcl 'disable_update_check = true' "$@"
     within "Consul $number listens" "$HEARSAY" inspect "$net.$number:8301"
 }
 

@@ -16,7 +16,7 @@ cluster() { # LINE...: two members with an ingester each, whose heartbeats are $
 }
 age=3
 cluster "instance ring w-3 $net.3 200 LEFT" "instance ring w-4 $net.4 3 JOINING"
-python3 "$members" serve "$work/cluster" >"$work/members.log" 2>&1 &
+spawn members python3 -B "$members" serve "$work/cluster"
 within 'the members listen' has_line "$work/members.log" listening
 expect 0 'they agree' "$net.1"
 has_line "$work/out" 'memberlist.tls_enabled' || fail 'dskit has no keys'
@@ -103,7 +103,7 @@ for former in 2 3; do
     ! has_line "$work/out" Forget || fail 'a restarted instance is to be forgotten'
 done
 
-python3 "$members" capture >"$work/pcap"
+python3 -B "$members" capture >"$work/pcap"
 "$HEARSAY" decode "$work/pcap" >"$work/out" 2>&1 || fail 'decode fails'
 has_line "$work/out" '^ +ping +sequence=7 node="ingester-2"' || fail 'no ping'
 has_line "$work/out" '^ +ring-instance +ring="collectors/ring" name="ingester-1" .* state="JOINING"' || fail 'no update'

@@ -18,6 +18,9 @@ import threading
 import time
 from contextlib import suppress
 
+sys.path.insert(1, f"{sys.path[0]}/../lib")
+from clients import pack
+
 STATES = ["ACTIVE", "LEAVING", "PENDING", "JOINING", "LEFT"]
 
 
@@ -32,13 +35,6 @@ def sized(number, data):
 def snappy(data):
     pieces = (data[at : at + 60] for at in range(0, len(data), 60))
     return varint(len(data)) + b"".join(bytes([4 * (len(piece) - 1)]) + piece for piece in pieces)
-
-
-def msgpack(**values):
-    def one(value):
-        return struct.pack(">BI", 0xCE, value) if isinstance(value, int) else struct.pack(">BI", 0xDB, len(value)) + value
-
-    return bytes([0x80 + len(values)]) + b"".join(one(key.encode()) + one(value) for key, value in values.items())
 
 
 def entry(name, ip, age, state, now=None):
@@ -65,8 +61,8 @@ def answer(path, ip):
         rings[ring] = rings.get(ring, b"") + entry(name, host, int(age.lstrip("=")) + lag * (host != ip), state, now)
     pairs = [pair(ring, snappy(value)) for ring, value in rings.items()] + [pair(ring, b"\5?") for (ring,) in lines_of(path, "damaged")]
     state = b"".join(struct.pack(">I", len(one)) + one for one in pairs)
-    nodes = (msgpack(Name=m[0].encode(), Addr=socket.inet_aton(m[1]), Port=7946, Incarnation=1, Vsn=b"\1\5\2\0\0\0") for m in members)
-    return b"\x09" + msgpack(Algo=1, Buf=snappy(b"\6" + msgpack(Nodes=len(members), UserStateLen=len(state)) + b"".join(nodes) + state))
+    nodes = (pack(Name=m[0].encode(), Addr=socket.inet_aton(m[1]), Port=7946, Incarnation=1, Vsn=b"\1\5\2\0\0\0") for m in members)
+    return b"\x09" + pack(Algo=1, Buf=snappy(b"\6" + pack(Nodes=len(members), UserStateLen=len(state)) + b"".join(nodes) + state))
 
 
 def serve(path, listener):
@@ -79,12 +75,12 @@ def serve(path, listener):
             elif request[0] != 0:
                 client.sendall(answer(path, ip))
             elif any(member[1] == ip and member[0].encode() in request for member in lines_of(path, "member")):  # a ping
-                client.sendall(b"\2" + msgpack(SeqNo=1))
+                client.sendall(b"\2" + pack(SeqNo=1))
 
 
 def capture():
-    parts = [b"\0" + msgpack(SeqNo=7, Node=b"ingester-2"), b"\x08" + pair("ring", snappy(entry("ingester-1", "10.0.0.1", 0, "JOINING")))]
-    packet = b"\x09" + msgpack(Algo=1, Buf=snappy(b"\7\2" + b"".join(struct.pack(">H", len(part)) for part in parts) + b"".join(parts)))
+    parts = [b"\0" + pack(SeqNo=7, Node=b"ingester-2"), b"\x08" + pair("ring", snappy(entry("ingester-1", "10.0.0.1", 0, "JOINING")))]
+    packet = b"\x09" + pack(Algo=1, Buf=snappy(b"\7\2" + b"".join(struct.pack(">H", len(part)) for part in parts) + b"".join(parts)))
     digest = hashlib.md5(packet).digest()
     out, sequence = struct.pack("<IHHIIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 1), 1000
     for flags, data in (0x10, b"\1\x0d10.0.0.1:7946"), (0x10, packet), (0x10, digest[:14]), (0x10, digest[14:]), (0x11, b""):

@@ -3,7 +3,6 @@
 #
 # Consul and Nomad contain Serf, Nomad the newest. hearsay looks at them from outside, joins them under their tags, and both sides tell each other of
 # events, keys, crashes and leaves. Debian has neither; packaging/peers.sh installs them where it can.
-AGENT="$1 agent"
 HEARSAY=$1
 . "$(dirname "$0")/../lib/stage.sh"
 PATH=$PATH:$("$(dirname "$0")/../../packaging/peers.sh" where)/bin
@@ -37,9 +36,9 @@ server {
 }
 END
 mkdir "$work/nomad"
-consul agent -dev -node c1 -bind "$net.1" -client "$net.1" -config-file "$work/consul.hcl" >"$work/c1.log" 2>&1 &
+spawn c1 consul agent -dev -node c1 -bind "$net.1" -client "$net.1" -config-file "$work/consul.hcl"
 consul=$!
-nomad agent -config "$work/nomad.hcl" >"$work/n1.log" 2>&1 &
+spawn n1 nomad agent -config "$work/nomad.hcl"
 nomad=$!
 
 # looks ADDRESS PATTERN
@@ -54,9 +53,8 @@ within "inspect recognises Nomad" looks "$net.2:4648" ': Nomad, encrypted, compr
 member() {
     name=$1 number=$2 port=$3
     shift 3
-    $AGENT --node "$name" --bind "$net.$number:$port" --rpc-addr "$net.$number:7373" --encrypt "@$work/key" --event-log "$work/$name.events" \
-        "$@" >>"$work/$name.log" 2>&1 &
-    pid=$!
+    spawn "$name" "$HEARSAY" agent --node "$name" --bind "$net.$number:$port" --rpc-addr "$net.$number:7373" --encrypt "@$work/key" --event-log "$work/$name.events" \
+        "$@"
 }
 member h3 3 8301 --role node --tag dc=dc1 --retry-join "$net.1:8301"
 member h4 4 8301 --role node --tag dc=dc1 --retry-join "$net.1:8301"

@@ -8,7 +8,6 @@ if [ -z "${HEARSAY_OWN_NET:-}" ]; then
     unshare -n true 2>/dev/null || { echo "skipped: no network namespaces here"; exit 77; }
     exec unshare -n env HEARSAY_OWN_NET=1 sh "$0" "$@"
 fi
-AGENT="$1 agent"
 . "$(dirname "$0")/../lib/stage.sh"
 
 ip link set lo up
@@ -32,10 +31,9 @@ at() {
 }
 
 ip addr add 10.50.0.1/24 dev v0
-$AGENT --node a >>"$work/a.log" 2>&1 &
+spawn a "$HEARSAY" agent --node a
 first=$!
-# shellcheck disable=SC2086 # a command with flags
-nsenter -t "$machine" -n $AGENT --node b --retry-join 10.50.0.1 --retry-interval 1s >>"$work/b.log" 2>&1 &
+spawn b nsenter -t "$machine" -n "$HEARSAY" agent --node b --retry-join 10.50.0.1 --retry-interval 1s
 second=$!
 within "b runs without a network" there "$HEARSAY" members
 there ip addr add 10.50.0.2/24 dev v1
@@ -56,8 +54,7 @@ for number in 20 21 22 23 24 25 26 27 28 29; do
     echo "alive: gone$number 10.50.0.$number:7946"
 done >"$work/snapshot"
 echo 'alive: a 10.50.0.1:7946' >>"$work/snapshot"
-# shellcheck disable=SC2086 # a command with flags
-nsenter -t "$machine" -n $AGENT --node b --snapshot "$work/snapshot" --set healing=0 --set stream_timeout_ms=3600000 >>"$work/b.log" 2>&1 &
+spawn b nsenter -t "$machine" -n "$HEARSAY" agent --node b --snapshot "$work/snapshot" --set healing=0 --set stream_timeout_ms=3600000
 second=$!
 finds_a() {
     there "$HEARSAY" members | grep -q '^a .*alive'
@@ -67,8 +64,7 @@ within "b finds the only one that is left" finds_a
 # Who looks by multicast DNS finds c where it is now, and not where it was.
 ip route add 224.0.0.0/4 dev v0
 there ip route add 224.0.0.0/4 dev v1
-# shellcheck disable=SC2086 # a command with flags
-nsenter -t "$machine" -n $AGENT --node c --bind 0.0.0.0:7947 --rpc-addr 127.0.0.1:7374 --discover prod >>"$work/c.log" 2>&1 &
+spawn c nsenter -t "$machine" -n "$HEARSAY" agent --node c --bind 0.0.0.0:7947 --rpc-addr 127.0.0.1:7374 --discover prod
 third=$!
 within "c runs" there "$HEARSAY" members --rpc-addr 127.0.0.1:7374
 there ip addr add 10.50.0.4/24 dev v1
@@ -78,7 +74,7 @@ moved() {
     there "$HEARSAY" members --rpc-addr 127.0.0.1:7374 | grep -q '^c .*10.50.0.4:7947'
 }
 within "c knows that it has moved" moved
-$AGENT --node d --bind 0.0.0.0:7948 --rpc-addr 127.0.0.1:7375 --discover prod >>"$work/d.log" 2>&1 &
+spawn d "$HEARSAY" agent --node d --bind 0.0.0.0:7948 --rpc-addr 127.0.0.1:7375 --discover prod
 fourth=$!
 finds_c() {
     "$HEARSAY" members --rpc-addr 127.0.0.1:7375 | grep -q '^c .*10.50.0.4:7947.*alive'
@@ -91,10 +87,9 @@ wait "$third" "$fourth"
 wait "$first" "$second"
 
 # Who listens at an interface follows its address, too.
-$AGENT --node a >>"$work/a.log" 2>&1 &
+spawn a "$HEARSAY" agent --node a
 first=$!
-# shellcheck disable=SC2086 # a command with flags
-nsenter -t "$machine" -n $AGENT --node b --iface v1 --retry-join 10.50.0.1 --retry-interval 1s >>"$work/b.log" 2>&1 &
+spawn b nsenter -t "$machine" -n "$HEARSAY" agent --node b --iface v1 --retry-join 10.50.0.1 --retry-interval 1s
 second=$!
 within "b listens at its interface" at 10.50.0.4:7946
 there ip addr del 10.50.0.4/24 dev v1
@@ -103,20 +98,19 @@ within "b listens at the new address of its interface" at 10.50.0.5:7946
 kill "$first" "$second"
 wait "$first" "$second"
 ip addr add fd00:50::1/64 dev v0 nodad && there ip addr add fd00:50::2/64 dev v1 nodad || { echo "skipped the rest: no IPv6 here"; exit 0; }
-$AGENT --node a >>"$work/a.log" 2>&1 &
+spawn a "$HEARSAY" agent --node a
 first=$!
-# shellcheck disable=SC2086 # a command with flags
-nsenter -t "$machine" -n $AGENT --node b --retry-join fd00:50::1 --retry-interval 1s >>"$work/b.log" 2>&1 &
+spawn b nsenter -t "$machine" -n "$HEARSAY" agent --node b --retry-join fd00:50::1 --retry-interval 1s
 second=$!
 within "with both, either is heard" at 10.50.0.5:7946
 kill "$first" "$second"
 wait "$first" "$second"
 ip -4 addr flush dev v0 && there ip -4 addr flush dev v1
 for advertise in '' --advertise=fd00:50::2; do # the second is what the manifest for Kubernetes says
-    $AGENT --node a >>"$work/a.log" 2>&1 &
+    spawn a "$HEARSAY" agent --node a
     first=$!
     # shellcheck disable=SC2086 # a command with flags
-    nsenter -t "$machine" -n $AGENT --node b --retry-join fd00:50::1 --retry-interval 1s $advertise >>"$work/b.log" 2>&1 &
+    spawn b nsenter -t "$machine" -n "$HEARSAY" agent --node b --retry-join fd00:50::1 --retry-interval 1s $advertise
     second=$!
     within "they meet by IPv6 alone ($advertise)" at '\[fd00:50::2\]:7946'
     kill "$first" "$second"

@@ -47,9 +47,9 @@ grep -q '"observer": "h' "$work/out" || fail "observers in JSON: $(cat "$work/ou
 expect 0 'h3 is well' --local h3
 
 # frozen, and back
-kill -STOP "$h3"
+freeze "$h3"
 within "somebody suspects h3" why 0 'suspected by us' h3
-kill -CONT "$h3"
+thaw "$h3"
 within "h3 tells of its pause" why 0 '^h3 was frozen, and runs again' h3
 expect 0 '  h3 +note +this node was paused for [0-9]+ ms' h3
 expect 0 '  h3 +note +we were suspected by h[0-9] and refuted that with incarnation [0-9]+' h3
@@ -57,9 +57,9 @@ expect 0 '  h3 +note +we were suspected by h[0-9] and refuted that with incarnat
 for number in 1 2 4 5 6; do
     within "h$number takes h3 for well again" is_well $number h3
 done
-kill -STOP "$h3"
+freeze "$h3"
 within "the second time is told" why 0 '^h3 is frozen' h3
-kill -CONT "$h3"
+thaw "$h3"
 
 # gone without a word: the host refuses
 kill -9 "$h4"
@@ -117,7 +117,7 @@ calls 8 1
 for number in 1 3 5 6; do
     within "h$number sees h8" sees $number h8 alive
 done
-kill -STOP "$pid"
+freeze "$pid"
 serf force-leave -rpc-addr="$net.1:7373" h8 >/dev/null || fail "force-leave of a living member"
 kill -KILL "$pid"
 is_down() {

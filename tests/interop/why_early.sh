@@ -19,9 +19,9 @@ knows_both_as_hearsay() {
     [ "$(curl -s --noproxy '*' "http://$net.1:7380/v1/members" | grep -o '"hearsay":true' | wc -l)" -eq 2 ]
 }
 within 'h1 knows that h2 is hearsay' knows_both_as_hearsay
-kill -STOP "$frozen"
+freeze "$frozen"
 within 'the silence is named' why h2 'h2 does not answer. The cause is not known yet: ask again in a few seconds'
-kill -CONT "$frozen"
+thaw "$frozen"
 
 theirs s3 3 -profile wan -join "$net.1"
 within 's3 sees h2' sees 3 h2 alive
@@ -29,6 +29,6 @@ within 's3 sees h2' sees 3 h2 alive
 names_a_force_leave() {
     serf force-leave -rpc-addr="$net.3:7373" h2 && why h2 'A leave or force-leave of h2 was announced'
 }
-kill -STOP "$frozen" # or its denial may reach h1 first, and h1 has nothing to record
+freeze "$frozen" # or its denial may reach h1 first, and h1 has nothing to record
 within 'the force-leave is named' names_a_force_leave
-kill -CONT "$frozen"
+thaw "$frozen"

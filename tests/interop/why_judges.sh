@@ -39,10 +39,10 @@ ours h9 9 --set suspicion_mult=1000
 h9=$pid
 ours h10 10 --retry-join "$net.9" --retry-interval 1s --set probe_interval_ms=0
 within "h9 sees h10" sees 9 h10 alive
-kill -STOP "$h9"
+freeze "$h9"
 both_ways 9 10
 sleep 2 # so long is it away
-kill -CONT "$h9"
+thaw "$h9"
 within "the judge was away" why 9 ' h9 .*this node had just been paused for [0-9]+ ms' h10
 mend
 
@@ -118,9 +118,9 @@ for number in 41 42; do
     answers $number
     within "$number sees h42" sees $number h42 alive
 done
-kill -STOP "$h42"
+freeze "$h42"
 sleep 2 # so long is it away
-kill -CONT "$h42"
+thaw "$h42"
 within "nobody minded" why 41 ' h42 +note +this node was paused' h42
 
 ours h51 51 --set suspicion_mult=1000 # nobody is declared failed while this test lasts
@@ -133,9 +133,9 @@ done
 suspects() {
     "$HEARSAY" why -rpc-addr="$net.51:7373" --local h52 | grep -q 'suspect'
 }
-kill -STOP "$h52"
+freeze "$h52"
 within "h52 is suspected" suspects
-kill -CONT "$h52"
+thaw "$h52"
 within "the suspicion was denied" why 51 '^h52 (was frozen, and runs again|is well now. It refuted a suspicion)' h52
 within "the denial is recorded" why 51 '  h51 +member-alive +(refuted the suspicion|answered us before the verdict)' h52
 exit 0

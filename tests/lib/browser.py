@@ -21,8 +21,8 @@ FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--d
 class Browser:
     def __init__(self, stage: Stage) -> None:
         flags = [*FLAGS, f"--user-data-dir={stage.work / 'profile'}", *(["--no-sandbox"] if os.geteuid() == 0 else [])]
-        self.process = subprocess.Popen(["sh", "-c", 'exec chromium "$@" 3<&0 4>&1 </dev/null >/dev/null 2>&1', "sh", *flags],
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, start_new_session=True)
+        self.process = stage.spawn("chromium", ["sh", "-c", 'exec chromium "$@" 3<&0 4>&1 </dev/null >/dev/null 2>&1', "sh", *flags],
+                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, start_new_session=True)
         self.unread, self.calls = b"", 0
         self.errors: list[str] = []  # of the page's scripts
         stage.callback(self.close)

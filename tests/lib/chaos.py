@@ -12,7 +12,7 @@ from functools import partial
 
 import stage
 from firewall import FIREWALL
-from own_host import enter, mount
+from own_host import contain, enter, mount
 from wrong_clock import clock
 
 TOTALS: Counter[str] = Counter()
@@ -46,6 +46,7 @@ def play_rounds(parser: argparse.ArgumentParser, new_round: Callable[[argparse.N
     parser.add_argument("--old", help="an earlier release, which one agent runs in every third round")
     options = parser.parse_args()
     enter(FIREWALL, needs_root=False)
+    contain()
     subprocess.run(["mount", "-t", "tmpfs", "none", "/dev/shm"], check=True)  # libfaketime leaves files there when its process is killed
 
     failed = 0

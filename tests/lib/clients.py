@@ -35,21 +35,24 @@ def get(path: str, token: str = "") -> bytes:
 
 
 def encode(value: object) -> bytes:
-    """MessagePack. Bytes are a string, as in gossip."""
+    """MessagePack. Bytes are a string, as in gossip, and a bytearray is binary."""
+    if isinstance(value, bytearray):
+        return struct.pack(">BI", 0xC6, len(value)) + value
     if isinstance(value, bool):
         return b"\xc3" if value else b"\xc2"
     if isinstance(value, int):
         return bytes([value]) if value < 128 else b"\xcf" + value.to_bytes(8, "big")
     if isinstance(value, list):
-        return bytes([0x90 + len(value)]) + b"".join(map(encode, value))
+        return (bytes([0x90 + len(value)]) if len(value) < 16 else struct.pack(">BH", 0xDC, len(value))) + b"".join(map(encode, value))
     if isinstance(value, dict):
-        return pack(**value)
+        head = bytes([0x80 + len(value)]) if len(value) < 16 else struct.pack(">BH", 0xDE, len(value))
+        return head + b"".join(encode(part) for pair in value.items() for part in pair)
     data = value if isinstance(value, bytes) else str(value).encode()
     return (bytes([0xA0 + len(data)]) if len(data) < 32 else b"\xdb" + len(data).to_bytes(4, "big")) + data
 
 
 def pack(**fields: object) -> bytes:
-    return bytes([0x80 + len(fields)]) + b"".join(encode(name) + encode(value) for name, value in fields.items())
+    return encode(fields)
 
 
 def rpc(command: str, **body: object) -> bytes:

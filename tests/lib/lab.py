@@ -5,31 +5,15 @@
 import multiprocessing
 import os
 import signal
-import subprocess
 import sys
 from contextlib import contextmanager
 
+from firewall import drop, mend
 from member_list import fetch_members
-from stage import PATIENCE_S, Member, Stage, call, chosen, perform, skip, throughout, within
+from own_host import Namespace, enter
+from stage import PATIENCE_S, Member, Stage, chosen, perform, throughout, within
 
 PROGRAM = os.path.abspath(sys.argv[1])
-
-
-class Namespace:
-    def __init__(self, stage):
-        keeper = subprocess.Popen(["unshare", "-n", "sh", "-c", "ip link set lo up; echo; exec cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        stage.enter_context(keeper)
-        assert keeper.stdout.readline(), "no namespace"
-        self.pid = keeper.pid
-        self.inside = ["nsenter", "-n", "-t", str(keeper.pid)]
-
-    def call(self, *words):
-        return call([*self.inside, *words])
-
-    def shell(self, script):
-        done = self.call("sh", "-ec", script)
-        assert done.returncode == 0, f"{script}: {done.stderr}"
-        return done.stdout
 
 
 class Lab(Stage):
@@ -78,11 +62,10 @@ class Machine(Namespace, Member):
         self.shell(f"ip route add default via {gateway}; ip neighbour add {gateway} lladdr 02:00:00:00:00:01 dev {card}")
 
     def drop(self, rule):
-        self.shell(f"nft add table inet broken; nft add chain inet broken in '{{ type filter hook input priority 0; }}';"
-                   f"nft add rule inet broken in {rule} drop")
+        drop(rule, inside=self.inside)
 
     def mend(self):
-        self.shell("nft flush chain inet broken in")
+        mend(inside=self.inside)
 
     def spawn(self, *words):
         return self.lab.spawn(self.log, [*self.inside, *words])
@@ -166,8 +149,7 @@ def expect_no_departure(*machines):
 
 def play(quick, slow=()):
     """Runs the quick tests, with --long the slow ones, or those that are named behind the program."""
-    if subprocess.run(["unshare", "-n", "ip", "link", "add", "lan", "type", "bridge"], capture_output=True).returncode != 0:
-        skip("no network namespaces with bridges here")
+    enter("ip link add lan type bridge")
     tests = {(): quick, ("--long",): slow}.get(tuple(sys.argv[2:])) or chosen([*quick, *slow])
 
     forks = multiprocessing.get_context("fork")  # a new interpreter costs more than most of these tests

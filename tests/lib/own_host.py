@@ -11,6 +11,7 @@ from typing import Any
 from stage import Stage, call, skip
 
 CLONE_NEWNS, CLONE_NEWUSER, CLONE_NEWNET = 0x20000, 0x10000000, 0x40000000
+CONTAINER = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"]
 
 
 def enter(*tries: str, needs_root: bool = True) -> None:
@@ -24,14 +25,46 @@ def enter(*tries: str, needs_root: bool = True) -> None:
             Path("/proc/self", file).write_text(line)
         for command in tries:
             subprocess.run(["unshare", "-n", "sh", "-c", command], capture_output=True, check=True)
+        subprocess.run("mount --make-rprivate / && ip link set lo up", shell=True, capture_output=True, check=True)
     except (OSError, subprocess.CalledProcessError) as error:
         skip(str(error))
-    subprocess.run("mount --make-rprivate / && ip link set lo up", shell=True, check=True)
+
+
+def need_containers() -> None:
+    if call([*CONTAINER, "true"]).returncode != 0:
+        skip("no process namespaces here")
+
+
+def contain() -> None:
+    """Runs the script again in a process namespace, so that nothing outlives it, and returns only there. Call it after `enter`."""
+    if "HEARSAY_CONTAINED" not in os.environ:
+        need_containers()
+        reaper = "sh", "-c", '"$@"; exit', "sh"
+        os.execvpe(CONTAINER[0], [*CONTAINER, *reaper, sys.executable, "-B", *sys.argv], {**os.environ, "HEARSAY_CONTAINED": "1"})
+
+
+class Namespace:
+    """One more network, beside that of the test. `inside` is the command that enters it."""
+
+    def __init__(self, stage: Stage) -> None:
+        words = "unshare", "-n", "sh", "-c", "ip link set lo up; echo; exec cat"
+        keeper = stage.spawn("namespaces", words, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        assert keeper.stdout and keeper.stdout.readline(), "no namespace"
+        self.pid = keeper.pid
+        self.inside = ["nsenter", "-n", "-t", str(keeper.pid)]
+
+    def call(self, *words: object) -> "subprocess.CompletedProcess[str]":
+        return call([*self.inside, *words])
+
+    def shell(self, script: str) -> str:
+        done = self.call("sh", "-ec", script)
+        assert done.returncode == 0, f"{script}: {done.stderr}"
+        return done.stdout
 
 
 def mount(stage: Stage, place: object, *how: object) -> Path:
     subprocess.run(["mount", *map(str, how), str(place)], check=True)
-    stage.callback(subprocess.run, ["umount", "--lazy", str(place)])
+    stage.callback(subprocess.call, ["umount", "--lazy", str(place)])
     return Path(str(place))
 
 

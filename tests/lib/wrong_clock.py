@@ -2,6 +2,7 @@
 #
 # The variables that give a process a wrong wall clock. A test that imports this is skipped without libfaketime.
 import glob
+from pathlib import Path
 
 from stage import skip
 
@@ -16,5 +17,11 @@ def clock(offset: str) -> dict[str, str]:
 
 
 def clock_in(file: object) -> dict[str, str]:
-    """The file holds the offset, and may be replaced at any time."""
+    """The file holds the offset, which set_clock may change at any time."""
     return {**LOADED, "FAKETIME_TIMESTAMP_FILE": str(file), "FAKETIME_NO_CACHE": "1"}
+
+
+def set_clock(file: object, offset: str) -> None:
+    draft = Path(f"{file}.new")
+    draft.write_text(offset)
+    draft.replace(str(file))

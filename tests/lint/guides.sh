@@ -78,7 +78,7 @@ done
 
 # This guide starts an agent in another terminal.
 command=$(sed -n '/^hearsay agent /,/^```$/p' "$root/doc/consul.md" | sed "/^\`\`\`/,\$d; s/127\.0\.0\./$net./g")
-sh -c "exec $command" >n4.log 2>&1 &
+spawn n4 sh -c "exec $command"
 agents=$net.4
 within 'consul.md: its agent is ready' have_met
 act 'consul.md: its agent leaves' hearsay leave --rpc-addr "$net.4"

@@ -53,7 +53,7 @@ scrape_configs:
     file_sd_configs: [{files: ["$work/targets.json"], refresh_interval: 1s}]
 END
 within 'the three see each other' asks 200 '^hearsay_members\{status="alive"\} 3$' "http://$net.3:7380/metrics"
-prometheus --config.file="$work/prometheus.yml" --storage.tsdb.path="$work/data" --web.listen-address="$net.1:9090" >"$work/prometheus.log" 2>&1 &
+spawn prometheus prometheus --config.file="$work/prometheus.yml" --storage.tsdb.path="$work/data" --web.listen-address="$net.1:9090"
 is_watching() {
     curl -s -m 5 "$prometheus/api/v1/query" --data-urlencode 'query=count(count_over_time(hearsay_encrypted[1m]) > 5)' | grep -q '"3"\]'
 }
@@ -71,6 +71,7 @@ mkdir "$work/small"
     exec "$HEARSAY" agent --node b3 --bind "$net.6" --rpc-addr "$net.6:7373" --profile local --http-addr "$net.6:7380" --encrypt "@$work/key" --store \
         --data-dir "$work/small" --retry-join "$net.1" --retry-interval 200ms
 ) >"$work/b3.log" 2>&1 &
+adopt b3
 within 'the stranger runs' asks 200 '^hearsay_members\{status="alive"\} 1$' "http://$net.4:7380/metrics"
 targets 1 2 3 4 5 6 >"$work/targets.json"
 "$HEARSAY" service register --rpc-addr "$net.1:7373" web --port 80 --ttl 1h || fail 'cannot register a service'

@@ -6,20 +6,15 @@ import asyncio
 import socket
 import sys
 
+sys.path.insert(1, f"{sys.path[0]}/../lib")
+from clients import pack
+
 IP, COUNT, LABEL = sys.argv[1], int(sys.argv[2]), sys.argv[3].encode()
 STREAM, PING, ACK, PUSH_PULL = b"\2", b"\0", b"\2", b"\6"
 
 
-def pack(value: int | bytes) -> bytes:
-    return b"\xcd" + value.to_bytes(2, "big") if isinstance(value, int) else bytes([0xA0 | len(value)]) + value
-
-
-def fields(**values: int | bytes) -> bytes:
-    return bytes([0x80 | len(values)]) + b"".join(pack(key.encode()) + pack(value) for key, value in values.items())
-
-
-STATE = fields(Nodes=COUNT, UserStateLen=0) + b"".join(
-    fields(Name=b"ingester-%d" % n, Addr=socket.inet_aton(IP), Port=7000 + n, Incarnation=1, State=0, Vsn=b"\1\5\2\0\0\0")
+STATE = pack(Nodes=COUNT, UserStateLen=0) + b"".join(
+    pack(Name=b"ingester-%d" % n, Addr=socket.inet_aton(IP), Port=7000 + n, Incarnation=1, State=0, Vsn=b"\1\5\2\0\0\0")
     for n in range(COUNT)
 )
 
@@ -33,7 +28,7 @@ async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> N
         writer.write(PUSH_PULL + STATE)
     elif request.startswith(header + PING):
         print("ping", flush=True)
-        writer.write(ACK + fields(SeqNo=1))
+        writer.write(ACK + pack(SeqNo=1))
     writer.close()
 
 

@@ -5,7 +5,7 @@
 # shellcheck source=tests/lib/stage.sh
 . "$(dirname "$0")/../lib/stage.sh"
 
-python3 "$(dirname "$0")/dskit.py" "$net.1" 120 loki >"$work/mock.log" 2>&1 &
+spawn mock python3 -B "$(dirname "$0")/dskit.py" "$net.1" 120 loki
 within 'the mock listens' has_line "$work/mock.log" listening
 
 "$1" doctor --timeout 60s --label loki "$net.1:7000" >"$work/out" 2>&1

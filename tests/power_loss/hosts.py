@@ -8,27 +8,20 @@ import re
 import subprocess
 import time
 from pathlib import Path
-from typing import Any, Callable, Sequence
+from typing import Any, Sequence
 
 import disk
 import recording
 from disk import Image
 from recording import Operation
+from stage import Stage, call, soon
 
 FIRST_KEY = base64.b64encode(b'the first key of the cluster....').decode()
 BOOT_SECONDS = 20
 
 
-class Failure(Exception):
+class Failure(AssertionError):
     """An agent has broken a promise."""
-
-
-def wait_for(condition: Callable[[], object], seconds: float) -> bool:
-    end, pause = time.monotonic() + seconds, 0.02
-    while not (result := condition()) and time.monotonic() < end:
-        time.sleep(pause)
-        pause = min(1.5 * pause, 1)
-    return bool(result)
 
 
 def digest(content: bytes) -> str:
@@ -39,10 +32,10 @@ class Host:
     process: subprocess.Popen[bytes]
     booted_from: Image
 
-    def __init__(self, program: str, folder: Path, number: int) -> None:
-        self.program = program
+    def __init__(self, program: str, stage: Stage, number: int) -> None:
+        self.program, self.stage = program, stage
         self.name, self.address = f'n{number}', f'127.0.0.{number}'
-        self.root = folder / self.name
+        self.root = stage.work / self.name
         self.log, self.trace, self.handled = (self.root.with_suffix(ending) for ending in ('.log', '.trace', '.handled'))
         self.has_booted = False
         self.given_key = FIRST_KEY
@@ -61,12 +54,11 @@ class Host:
                    '--event-handler', f'events-missed=echo "missed $HEARSAY_EVENT_FROM" >>{self.handled}',
                    *(f'--{flag}={self.address}' for flag in ('bind', 'rpc-addr', 'http-addr')),
                    *(f'--retry-join=127.0.0.{number}' for number in (1, 2, 3))]
-        with self.log.open('a') as log:
-            self.process = subprocess.Popen((recording.command(self.trace) if records else []) + command, stdout=log, stderr=log)
+        self.process = self.stage.spawn(self.log, (recording.command(self.trace) if records else []) + command)
         self.has_booted = True
 
     def await_start(self) -> None:
-        if not wait_for(lambda: self.process.poll() is not None or self.http('GET', '/healthz')[0] == 200, 30):
+        if not soon(lambda: self.process.poll() is not None or self.http('GET', '/healthz')[0] == 200, 30):
             raise Failure(f'{self.name} hangs at its start')
         if self.process.poll() is not None:
             last_words = self.log.read_text(errors='replace').splitlines()[-1].replace(f'{self.root}/', '')
@@ -78,7 +70,7 @@ class Host:
             tracer, = re.findall(r'TracerPid:\s*(\d+)', Path(f'/proc/{self.process.pid}/status').read_text())
             self.process.kill()
             self.process.wait()
-            wait_for(lambda: not Path('/proc', tracer).exists(), 30)
+            soon(lambda: not Path('/proc', tracer).exists(), 30)
 
     def operations(self) -> list[Operation]:
         """What the ended agent and its scripts did. The model must arrive at the real files, or it has missed a call."""
@@ -86,13 +78,13 @@ class Host:
             modelled = disk.replay(recording.read(self.trace, self.root), self.booted_from).image('cache')
             return disk.contents(modelled) == disk.contents(disk.read_image(self.root))
 
-        if not wait_for(is_complete, 30):
+        if not soon(is_complete, 30):
             raise Failure(f'the recording does not explain the files of {self.name}: teach recording.py the missing call')
         return recording.read(self.trace, self.root)
 
     def run(self, *arguments: object, stdin: bytes = b'') -> bytes | None:
         """The output of a command, or None if it fails."""
-        done = subprocess.run([self.program, *map(str, arguments), '--rpc-addr', self.address], input=stdin, capture_output=True, timeout=120)
+        done: subprocess.CompletedProcess[bytes] = call([self.program, *map(str, arguments), '--rpc-addr', self.address], input=stdin, text=False, timeout=120)
         return done.stdout if done.returncode == 0 else None
 
     def http(self, method: str, path: str, body: bytes | None = None) -> tuple[int, bytes]:

@@ -3,27 +3,26 @@
 """Starts real agents on the states that a power loss, an I/O error or damage may leave. README.md explains the modes."""
 import argparse
 import collections
-import ctypes
 import multiprocessing
 import os
 import random
 import re
 import shlex
 import shutil
-import subprocess
 import sys
 import tempfile
 from pathlib import Path
 from typing import Any
 
 sys.dont_write_bytecode = True
+sys.path.insert(1, f'{sys.path[0]}/../lib')
 import disk
-from hosts import Failure, Host
+from hosts import Host
 from modes import Trial, alone, damage, errors, live, together
+from own_host import contain, enter, mount
+from stage import Stage
 from trials import record_workload
 
-CLONE_NEWNET = 0x40000000
-SKIPPED = 77
 MODES = {mode.__name__: mode for mode in (alone, together, live, errors, damage)}
 
 # The workers inherit these.
@@ -34,22 +33,20 @@ TRIALS: list[Trial] = []
 def run_trial(trial: Trial) -> tuple[str | None, Any]:
     """Returns (failure, result)."""
     label, function, arguments, _ = trial
-    if ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
-        raise OSError('no network namespace')
-    subprocess.run(['ip', 'link', 'set', 'lo', 'up'], check=True)
-
-    folder = Path(tempfile.mkdtemp())
-    hosts = [Host(OPTIONS.program, folder, number) for number in (1, 2, 3)]
+    enter()
     try:
-        return None, function(hosts, *arguments)
-    except Failure as failure:
-        if OPTIONS.keep:
-            keep_evidence(hosts, OPTIONS.keep / re.sub(r'\W+', '-', label))
+        with Stage() as stage:
+            hosts = [Host(OPTIONS.program, stage, number) for number in (1, 2, 3)]
+            try:
+                result = function(hosts, *arguments)
+                stage.expect_no_crash()
+            except AssertionError:
+                if OPTIONS.keep:
+                    keep_evidence(hosts, OPTIONS.keep / re.sub(r'\W+', '-', label))
+                raise
+        return None, result
+    except AssertionError as failure:
         return f'{label}: {failure}', None
-    finally:
-        for host in hosts:
-            host.kill()
-        shutil.rmtree(folder, ignore_errors=True)
 
 
 def keep_evidence(hosts: list[Host], folder: Path) -> None:
@@ -61,21 +58,6 @@ def keep_evidence(hosts: list[Host], folder: Path) -> None:
 
 def run_numbered_trial(number: int) -> tuple[str | None, Any]:
     return run_trial(TRIALS[number])
-
-
-def enter_namespaces() -> None:
-    """Runs this program again in new namespaces, with a tmpfs of its own. So nothing outlives it."""
-    if 'POWER_LOSS_FOLDER' not in os.environ:
-        unshare = ['unshare', '--net', '--mount', '--pid', '--fork', '--mount-proc', '--kill-child', *(['-r'] if os.geteuid() else [])]
-        if subprocess.run([*unshare, 'unshare', '--time', 'strace', 'ip', 'link'], capture_output=True).returncode != 0:
-            print('skipped: needs strace, ip, and the right to create namespaces')
-            sys.exit(SKIPPED)
-        with tempfile.TemporaryDirectory() as folder:
-            command = [*unshare, 'sh', '-c', '"$@"; exit', 'sh', sys.executable, *sys.argv]  # the shell reaps orphans
-            sys.exit(subprocess.call(command, env=os.environ | {'POWER_LOSS_FOLDER': folder}))
-
-    tempfile.tempdir = os.path.realpath(os.environ['POWER_LOSS_FOLDER'])
-    subprocess.run(['mount', '-t', 'tmpfs', 'none', tempfile.tempdir], check=True)
 
 
 def read_options() -> None:
@@ -119,6 +101,9 @@ def run_mode() -> bool:
 
 if __name__ == '__main__':
     read_options()
-    enter_namespaces()
-    if not run_mode():
-        sys.exit(f'Run it again with: {shlex.join(sys.argv)} --keep failed-trials')
+    enter('unshare --time strace true', needs_root=False)
+    contain()
+    with Stage() as outer:
+        tempfile.tempdir = os.path.realpath(mount(outer, outer.work, '-t', 'tmpfs', 'none'))
+        if not run_mode():
+            sys.exit(f'Run it again with: {shlex.join(sys.argv)} --keep failed-trials')

@@ -2,7 +2,6 @@
 """The trials. Each starts real agents on some disks, and raises Failure if they break a promise."""
 import random
 import re
-import signal
 import threading
 import time
 from pathlib import Path
@@ -10,8 +9,9 @@ from pathlib import Path
 import disk
 import recording
 from disk import Image
-from hosts import Failure, Host, wait_for
+from hosts import Failure, Host
 from recording import Operation
+from stage import freeze, soon
 from workload import NEVER, Request, User, Values, allowed, violations
 
 SETTLE_SECONDS = 30
@@ -33,14 +33,14 @@ def await_facts(hosts: list[Host], values: Values, seconds: float = SETTLE_SECON
         disputed = {fact for facts in seen for fact, _ in facts.items() ^ seen[0].items()} - {'key'}  # a rotation may stay half done
         return found or [f'the agents disagree about {fact}' for fact in sorted(disputed)]
 
-    if not wait_for(lambda: not complaints(), seconds):
+    if not soon(lambda: not complaints(), seconds):
         raise Failure('; '.join(complaints()))
 
 
 def await_cluster(hosts: list[Host]) -> None:
     for host in hosts:
         host.await_start()
-    if not wait_for(lambda: all(host.is_ready() for host in hosts), SETTLE_SECONDS):
+    if not soon(lambda: all(host.is_ready() for host in hosts), SETTLE_SECONDS):
         raise Failure('no cluster: ' + ', '.join(f'{host.name} sees {len(host.members())}, {host.http("GET", "/readyz")}' for host in hosts))
 
 
@@ -50,9 +50,9 @@ def check_cluster(hosts: list[Host], values: Values) -> None:
     for host in hosts:
         name = f'probe-{time.time_ns()}'
         host.run('event', '--coalesce=false', name)
-        if not wait_for(lambda: all(other.runs_of('event ' + name) for other in hosts), SETTLE_SECONDS):
+        if not soon(lambda: all(other.runs_of('event ' + name) for other in hosts), SETTLE_SECONDS):
             raise Failure(f'a new event of {host.name} does not reach all')
-    if not wait_for(lambda: hosts[0].http('DELETE', '/v1/kv/probe?copies=3')[0] == 200, SETTLE_SECONDS):
+    if not soon(lambda: hosts[0].http('DELETE', '/v1/kv/probe?copies=3')[0] == 200, SETTLE_SECONDS):
         raise Failure('a new write does not reach all')
     await_facts(hosts, values)
 
@@ -127,7 +127,7 @@ def fail_calls(hosts: list[Host], library: Path, number: int, plan: str, seed: f
         if victim.process.returncode != 1:
             raise
         victim.boot(disk.read_image(victim.root), True)  # as a supervisor would
-    wait_for(lambda: all(host.is_ready() for host in hosts), 10)
+    soon(lambda: all(host.is_ready() for host in hosts), 10)
     user.do_everything()
     victim.root.with_suffix('.repaired').touch()
 
@@ -141,8 +141,7 @@ def fail_calls(hosts: list[Host], library: Path, number: int, plan: str, seed: f
 
 
 def cut_power(hosts: list[Host], model: str, chance: random.Random) -> list[Image]:
-    for host in hosts:
-        host.process.send_signal(signal.SIGSTOP)  # all at the same instant
+    freeze(*(host.process.pid for host in hosts if host.process.poll() is None))  # all at the same instant
     for host in hosts:
         host.kill()
     return [disk.replay(recording.read(host.trace, host.root), host.booted_from).image(model, chance) for host in hosts]
@@ -173,7 +172,7 @@ def cut_repeatedly(hosts: list[Host], seed: float) -> list[str]:
                 host.trace.unlink()
                 host.boot(image, records=True)
             notes.append('a power loss')
-            wait_for(lambda: all(host.trace.exists() for host in victims), 10)
+            soon(lambda: all(host.trace.exists() for host in victims), 10)
             time.sleep(chance.uniform(0.05, 0.5))
         worker.join()
         check_cluster(hosts, allowed(user.requests))

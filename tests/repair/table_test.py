@@ -1,5 +1,6 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
+# Runs without: iproute2
 """Three processes of examples/table.c get writes and deletes, and are killed. In the end each table has exactly what was committed."""
 
 from __future__ import annotations
@@ -9,12 +10,16 @@ import contextlib
 import os
 import pathlib
 import random
+import signal
 import sqlite3
 import subprocess
 import sys
-import tempfile
 import time
-from typing import Any, Callable
+from functools import partial
+from typing import Any
+
+sys.path.insert(1, f"{sys.path[0]}/../lib")
+from stage import Member, Stage, perform, within
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 parser = argparse.ArgumentParser(description=__doc__)
@@ -25,30 +30,19 @@ parser.add_argument("--python", action="store_true", help="the third process is 
 flags = parser.parse_args()
 BUILD = flags.build.resolve()
 ADDRESSES = [f"127.{65 + os.getpid() % 150}.73.{number + 1}" for number in range(3)]
+until = partial(within, seconds=120 + flags.rows / 1000, pause_s=0.1 + flags.rows / 1e6)
 
 
-def until(claim: str, holds: Callable[[], object]) -> None:
-    deadline = time.monotonic() + 120 + flags.rows / 1000
-    while not holds():
-        if time.monotonic() > deadline:
-            sys.exit(f"not in time: {claim}\nreplay it: {' '.join(sys.argv)}")
-        time.sleep(0.1 + flags.rows / 1e6)
-
-
-class Replica:
-    def __init__(self, number: int) -> None:
-        self.number = number
+class Replica(Member):
+    def __init__(self, stage: Stage, number: int) -> None:
+        self.stage, self.number, self.name = stage, number, f"n{number}"
         self.start()
 
     def start(self) -> None:
         is_python = flags.python and self.number == 2
         program = [sys.executable, "-B", f"{ROOT}/examples/table.py"] if is_python else [f"{BUILD}/examples/table"]
-        env = {**os.environ, "PYTHONPATH": f"{ROOT}/bindings/python", "HEARSAY_LIBRARY": f"{BUILD}/src/driver/libhearsay.so"}
-        self.process = subprocess.Popen([*program, f"n{self.number}", ADDRESSES[self.number], *ADDRESSES], stdin=subprocess.PIPE, env=env)
-
-    def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
+        env = {"PYTHONPATH": f"{ROOT}/bindings/python", "HEARSAY_LIBRARY": f"{BUILD}/src/driver/libhearsay.so"}
+        self.process = self.stage.spawn(self.name, [*program, self.name, ADDRESSES[self.number], *ADDRESSES], env, stdin=subprocess.PIPE)
 
     def select(self, sql: str) -> list[Any]:
         assert self.process.poll() is None, f"n{self.number} has ended"
@@ -68,13 +62,15 @@ class Replica:
         until("a write is committed", lambda: self.has(next(reversed(rows))))
 
 
-def run(replicas: list[Replica]) -> None:
+def run(stage: Stage) -> None:
+    os.chdir(stage.work)
+    replicas = [Replica(stage, number) for number in range(3)]
     chance = random.Random(1)
     truth: dict[str, str | None] = {f"key-{i}": f"value {i}" for i in range(flags.rows)}
     replicas[0].write(truth)
     for kill in range(flags.kills):
         writer, reader, victim = (replicas[(kill + i) % 3] for i in range(3))
-        victim.kill()
+        victim.stop(signal.SIGKILL)
         changes = {f"key-{chance.randrange(flags.rows)}": chance.choice([None, "", f"it's ü {kill}"]) for _ in range(1000)}
         changes[f"round-{kill}"] = "done"
         writer.write(changes)
@@ -94,11 +90,4 @@ def run(replicas: list[Replica]) -> None:
 
 for example in ("table.c", "table.py"):
     assert (ROOT / "examples" / example).read_bytes().count(b"\n") < 200, f"{example} has grown too long"
-with tempfile.TemporaryDirectory() as work:
-    os.chdir(work)
-    started = [Replica(number) for number in range(3)]
-    try:
-        run(started)
-    finally:
-        for each in started:
-            each.kill()
+perform(run, Stage(), *sys.argv)

@@ -7,11 +7,10 @@ import json
 import shutil
 import time
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-from scene import BUILD, LAST_RELEASE, Agent, expect, need, play, report, soon
+from scene import BUILD, LAST_RELEASE, Agent, expect, need, play, soon
+from wrong_clock import clock
 
-FAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
 DAY_S = 86400
 DAYS = 4
 KEPT = {f"app/config/{number}": "1" for number in range(3)}
@@ -59,7 +58,7 @@ class Fleet:
 
     def start(self, agents, build):
         for agent in agents:
-            agent.launch(build, LD_PRELOAD=str(FAKETIME), FAKETIME=f"+{self.day * DAY_S}", FAKETIME_DONT_FAKE_MONOTONIC="1", NO_FAKE_STAT="1")
+            agent.launch(build, **clock(f"+{self.day * DAY_S}"), NO_FAKE_STAT="1")
         need("the agents are ready", lambda: all(agent.is_ready() for agent in agents))
 
     def restart_stayers(self, build):
@@ -109,7 +108,4 @@ def user():
             situation.result()
 
 
-if FAKETIME is None:
-    report(what="the script reaches its end", got=True, is_right=True, not_tried="libfaketime is not installed")
-else:
-    play(user)
+play(user)

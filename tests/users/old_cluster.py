@@ -5,13 +5,10 @@ It has forgotten deletes, expired keys and items, and former services. One membe
 upgrade. Another is off from then on, while two more months pass, and returns after the rollback. As doc/upgrades.md says, each
 returns with the version that it had.
 """
-import sys
 from pathlib import Path
 
 from load import Load
 from scene import BUILD, LAST_RELEASE, Agent, expect, lines_of, need, play, soon, with_data
-
-sys.path.insert(1, f"{sys.path[0]}/../lib")
 from aged_clock import AGENT_FLAGS, DAY, MINUTE, AgedClock
 
 HOSTS = 4

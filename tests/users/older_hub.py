@@ -2,7 +2,6 @@
 """The devices are upgraded before their hub. One of them hangs, and later returns."""
 import base64
 import os
-import signal
 from pathlib import Path
 
 from scene import LAST_RELEASE, Agent, expect, need, play, soon, timed
@@ -16,12 +15,12 @@ def user():
     victim, *others = everybody = [*devices, hub]
     need("all have met", lambda: all(len(agent.alive()) == 4 for agent in everybody))
 
-    victim.process.send_signal(signal.SIGSTOP)
+    victim.freeze()
     with timed("the detection of a device"):
         expect("all notice the failure", soon(lambda: all(victim.name not in agent.alive() for agent in others)))
     expect("nobody else has failed", all(len(agent.alive()) == 3 for agent in others))
 
-    victim.process.send_signal(signal.SIGCONT)
+    victim.thaw()
     expect("the device returns", soon(lambda: all(len(agent.alive()) == 4 for agent in everybody)))
 
 

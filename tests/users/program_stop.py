@@ -5,7 +5,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from scene import NET, Agent, exit_code, expect, need, play, soon, timed
+from scene import NET, STAGE, Agent, exit_code, expect, need, play, soon, timed
 
 PROGRAMS = 12
 
@@ -17,7 +17,7 @@ def user():
                     f"-Wl,-rpath,{library.parent}", *uv], check=True)
 
     seed = Agent(1).start()
-    programs = [subprocess.Popen(["./seeker", f"p{n}", f"{NET}.{n}", seed.ip, f"{NET}.99"]) for n in range(2, PROGRAMS + 2)]
+    programs = [STAGE.spawn(Path(f"p{n}.log"), ["./seeker", f"p{n}", f"{NET}.{n}", seed.ip, f"{NET}.99"]) for n in range(2, PROGRAMS + 2)]
     need("all have joined", lambda: len(seed.alive()) == PROGRAMS + 1)
 
     with timed("the stops"):

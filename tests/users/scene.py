@@ -15,9 +15,12 @@ import sys
 import time
 from pathlib import Path
 
+sys.path.insert(1, str(Path(__file__).resolve().parents[1] / "lib"))
+import stage
+
 BUILD, LAST_RELEASE = Path(sys.argv[1]), Path(sys.argv[2])
 PROGRAM = BUILD / "hearsay"
-NET = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"
+NET, STAGE = stage.NET, stage.Stage()
 PATIENCE_S = 60
 PR_SET_CHILD_SUBREAPER = 36
 
@@ -48,12 +51,7 @@ def timed(what):
 # ---- waiting ----
 
 def soon(is_so, seconds=PATIENCE_S):
-    end = time.monotonic() + seconds
-    while not is_so():
-        if time.monotonic() > end:
-            return False
-        time.sleep(0.2)
-    return True
+    return bool(stage.soon(is_so, seconds, 0.2))
 
 
 def need(what, is_so):
@@ -75,7 +73,7 @@ def lines_of(name):
 
 # ---- agents ----
 
-class Agent:
+class Agent(stage.Member):
     """The agent nNUMBER at NET.NUMBER. `inside` is a command that runs it and its clients, such as nsenter."""
 
     def __init__(self, number, *flags, bind=None, inside=()):
@@ -84,9 +82,8 @@ class Agent:
 
     def launch(self, build=BUILD, **variables):
         self.build = build
-        with open(f"{self.name}.log", "ab") as log:
-            self.process = subprocess.Popen([*self.inside, build / "hearsay", "agent", *self.flags], stdout=log, stderr=log,
-                                            env={**os.environ, **variables})
+        words = [*self.inside, build / "hearsay", "agent", *self.flags]
+        self.process = STAGE.spawn(Path(f"{self.name}.log"), words, env={**os.environ, **variables})
         return self
 
     def starts(self, build=BUILD):
@@ -103,8 +100,8 @@ class Agent:
         return exit_code(self.process, seconds)
 
     def call(self, *words):
-        return subprocess.run([*self.inside, self.build / "hearsay", *words], capture_output=True, text=True, timeout=2 * PATIENCE_S,
-                              env={**os.environ, "HEARSAY_RPC_ADDR": f"{self.ip}:7373"})
+        return stage.call([*self.inside, self.build / "hearsay", *words], timeout=2 * PATIENCE_S,
+                          env={**os.environ, "HEARSAY_RPC_ADDR": f"{self.ip}:7373"})
 
     def code(self, *words):
         return self.call(*words).returncode
@@ -187,7 +184,8 @@ def play(user):
     signal.signal(signal.SIGINT, signal.default_int_handler)  # if it was ignored, agents would inherit that
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     try:
-        user()
+        with STAGE:
+            user()
         report(what="the script reaches its end", got=True, is_right=True)
     except Exception as error:
         report(what="the script reaches its end", got=repr(error), is_right=False)

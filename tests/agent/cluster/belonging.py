@@ -6,11 +6,10 @@
 import os
 import shutil
 import signal
-import subprocess
 import sys
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
-from stage import DIRECT, NET, Agent, Stage, play, within
+from stage import DIRECT, NET, Agent, Stage, call, play, within
 
 OLD = os.environ.get("HEARSAY_OLD", "")
 
@@ -120,7 +119,7 @@ def other_networks_are_refused_and_counted(stage: Stage) -> None:
         assert any(b"network" in line and line[:1] != b"#" and int(line.split()[-1]) >= 2 for line in answer)
     for wrong in ("10.0.0.0/33", "host", ""):
         words = ["agent", "--bind", f"{NET}.9", "--rpc-addr", f"{NET}.9:7373", "--allowed-network", wrong]
-        done = subprocess.run([sys.argv[1], *words], capture_output=True, text=True, timeout=60)
+        done = call([sys.argv[1], *words], timeout=60)
         assert done.returncode == 1 and f"but is {wrong}" in done.stdout + done.stderr, done
 
 

@@ -48,9 +48,9 @@ kill -9 "$pid5"
 wait "$pid5" 2>/dev/null
 begin 5 --join "$net.1"
 pid5=$pid
-kill -STOP "$pid6"
+freeze "$pid6"
 sleep 3 # longer than the grace of a restart, and shorter than a suspicion
-kill -CONT "$pid6"
+thaw "$pid6"
 within 'all are there' all_see 6
 [ "$(failures)" = 0 ] || fail "nobody was gone, but $(failures) said so"
 

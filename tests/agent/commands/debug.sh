@@ -41,5 +41,5 @@ has_line "$all/members/n1/timeline.jsonl" '"name":"file".*"payload":"",.*"payloa
 ! "$HEARSAY" debug "$work/all.tar.gz" 2>/dev/null || fail 'a file was overwritten'
 ! "$HEARSAY" debug - >/dev/full 2>&1 || fail 'a full disk counts as success'
 
-kill -STOP "$pid"
+freeze "$pid"
 "$HEARSAY" debug - 2>"$work/out" | tar -xzO hearsay-debug/missing.txt | grep -q 'up.*log.txt: ' || fail 'the silent member is not named'

@@ -68,8 +68,7 @@ def a_backup_goes_through_devices_and_pipes(stage: Stage) -> None:
             hearsay("kv", "backup", "--rpc-addr", a.ip, dev / name, stdout=file, check=True)
         assert is_backup((stage.work / "redirected").read_text())
 
-    reader = subprocess.Popen(["cat", dev / "pipe"], stdout=subprocess.PIPE, text=True)
-    stage.callback(reader.kill)
+    reader = stage.spawn("reader", ["cat", dev / "pipe"], stdout=subprocess.PIPE, text=True)
     a.run("kv backup", str(dev / "pipe"))
     assert is_backup(reader.communicate()[0])
 
@@ -102,8 +101,7 @@ def a_backup_says_why_it_cannot_be_written(stage: Stage) -> None:
                 fails_with(hearsay("kv", *command, "--rpc-addr", a.ip, stdout=full), "No space left")
     assert [(file.name, file.stat().st_size) for file in disk.iterdir()] == [("older", 65536)]
 
-    reader = subprocess.Popen(["head", "-c", "1", dev / "pipe"], stdout=subprocess.DEVNULL)
-    stage.callback(reader.kill)
+    stage.spawn("reader", ["head", "-c", "1", dev / "pipe"], stdout=subprocess.DEVNULL)
     fails_with(a.call("kv backup", str(dev / "pipe")), "Broken pipe")
 
 

@@ -3,6 +3,7 @@
 #
 # Names stay text in every kind of output. Members, tags, keys and events have names with escape codes, quotes and bytes that are not UTF-8.
 # Text has nothing that steers a terminal, JSON parses, a shell reads the names in remedies back, and bash completes the right key.
+# Runs without: iproute2
 import json
 import os
 import pty
@@ -10,12 +11,11 @@ import re
 import select
 import subprocess
 import sys
-import tempfile
-import time
-from collections.abc import Callable
+
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
+from stage import NET, Stage, call, play, within
 
 PROGRAM = os.path.abspath(sys.argv[1])
-NET = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"
 NAMES = [b"op\x1b[31m\xc2\x9b\xe2\x80\xae", b"caf\xe9\x9b", b"-it's $(a) `b` NAME`"]
 STEERING = re.compile("[\0-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e]")
 os.environ["HEARSAY_RPC_ADDR"] = f"{NET}.1:7373"
@@ -23,14 +23,7 @@ failures: list[str] = []
 
 
 def run(*words: str | bytes) -> subprocess.CompletedProcess[bytes]:
-    return subprocess.run([PROGRAM, *words], capture_output=True, timeout=60, check=False)
-
-
-def within(what: str, test: Callable[[], bool]) -> None:
-    deadline = time.time() + 90
-    while not test():
-        assert time.time() < deadline, what
-        time.sleep(0.1)
+    return call([PROGRAM, *words], text=False, timeout=60)
 
 
 def check_text(what: object, output: bytes) -> None:
@@ -104,13 +97,14 @@ def check_completion(work: str) -> None:
         failures.append(f"bash completes {list(cases)} to {got}")
 
 
-def main(work: str, agents: list[subprocess.Popen[bytes]]) -> None:
+def names_stay_text(stage: Stage) -> None:
+    work, agents = str(stage.work), []
+    stage.callback(lambda: print(*failures, sep="\n"))
     os.symlink(PROGRAM, f"{work}/hearsay")
     os.environ["PATH"] = f"{work}:{os.environ['PATH']}"
-    with open(f"{work}/log", "ab") as log:
-        for number, name in enumerate([b"plain", *NAMES], 1):
-            flags = f"--bind {NET}.{number} --rpc-addr {NET}.{number}:7373 --profile local --store --retry-join {NET}.1 --retry-interval 1s"
-            agents.append(subprocess.Popen([PROGRAM, "agent", b"--node=" + name, b"--tag=t=" + name, *flags.split()], stdout=log, stderr=log))
+    for number, name in enumerate([b"plain", *NAMES], 1):
+        flags = f"--bind {NET}.{number} --rpc-addr {NET}.{number}:7373 --profile local --store --retry-join {NET}.1 --retry-interval 1s"
+        agents.append(stage.spawn("agents", [PROGRAM, "agent", b"--node=" + name, b"--tag=t=" + name, *flags.split()]))
     within("all meet", lambda: run("members").stdout.count(b" alive ") == len(agents))
     for number, name in enumerate(NAMES, 2):
         rpc = f"--rpc-addr={NET}.{number}:7373"
@@ -124,17 +118,8 @@ def main(work: str, agents: list[subprocess.Popen[bytes]]) -> None:
         agent.kill()
         within("it fails", lambda: len(failed_members()) == count)
     check_remedies()
-    with open(f"{work}/log", "rb") as log:
-        check_text("the log", log.read())
+    check_text("the log", (stage.work / "agents.log").read_bytes())
+    assert not failures
 
 
-with tempfile.TemporaryDirectory(prefix="hearsay-names.") as folder:
-    started: list[subprocess.Popen[bytes]] = []
-    try:
-        main(folder, started)
-    finally:
-        for process in started:
-            process.kill()
-            process.wait()
-        print("\n".join(failures))
-sys.exit(1 if failures else 0)
+play([names_stay_text])

@@ -8,11 +8,11 @@ import sys
 from pathlib import Path
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
-from stage import NET, Agent, Stage, play_side_by_side, within
+from stage import NET, Agent, Stage, call, play_side_by_side, within
 
 
 def hearsay(*words: object, stdin: str = "") -> "subprocess.CompletedProcess[str]":
-    return subprocess.run([sys.argv[1], *map(str, words)], input=stdin, capture_output=True, text=True, timeout=120)
+    return call([sys.argv[1], *map(str, words)], input=stdin, timeout=120)
 
 
 def private_file(stage: Stage, name: str, text: str) -> Path:

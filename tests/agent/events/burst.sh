@@ -46,9 +46,9 @@ within "the last event is heard" heard 2000
 numbers | sort -nc || fail "they are heard in their order"
 
 # What it misses while it stands still is more than others remember.
-kill -STOP $second
+freeze $second
 send 2001 8000
-kill -CONT $second
+thaw $second
 act "a later event" "$HEARSAY" event --rpc-addr "$net.1:7373" --coalesce=false e9999
 told() { # it knows what it lacks
     lost=$(sed -n 's/.* \([0-9]*\) user events were lost.*event_buffer.*/\1/p' "$work/b.log" | awk '{ sum += $1 } END { print sum + 0 }')

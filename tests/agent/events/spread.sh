@@ -63,14 +63,14 @@ grep -q 'never: this node remembers no such event' "$work/err" || fail "$(cat "$
 [ $? -eq 2 ] && grep -q 'ltime 0x: give the number' "$work/err" || fail "a clock that is none: $(cat "$work/err")"
 
 # Who was away hears it when it is back, long after the others.
-kill -STOP "$s6"
+freeze "$s6"
 "$HEARSAY" event --rpc-addr "$net.2:7373" deploy 'version 8' >/dev/null || fail "event"
 within "the others have heard it" tells 'd["ltime"] == 2 and d["heard"] == 5 and d["answered"] == 5 and d["origin"] == "s2"'
 is_dead() {
     "$HEARSAY" members --rpc-addr "$net.1:7373" | grep -Eq '^s6 .* failed'
 }
 within "s6 is taken for dead" is_dead
-kill -CONT "$s6"
+thaw "$s6"
 within "s6 is back and has heard it" tells 'd["ltime"] == 2 and d["heard"] == 6 and by["s6"]["after_ms"] > 1000'
 
 # How well the others are: s6 was away and says so; asked only because somebody looks.

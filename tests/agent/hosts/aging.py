@@ -10,7 +10,6 @@ import http.client
 import json
 import os
 import signal
-import sys
 import uuid
 from contextlib import closing
 

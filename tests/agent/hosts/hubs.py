@@ -11,6 +11,7 @@ import signal
 import sys
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
+from firewall import add_rules
 from lab import PROGRAM, Machine, play, within
 
 HERE = sys.path[0]
@@ -38,9 +39,9 @@ def server(lab, name, number):
 
 def home(lab, number):
     router = Machine(lab, f"r{number}", f"eth0 wan 10.8.0.{100 + number}/24", f"eth1 home{number} 192.168.1.1/24")
-    router.shell("""echo 1 >/proc/sys/net/ipv4/ip_forward; nft 'add table ip home
-        add chain ip home out { type nat hook postrouting priority 100; }; add rule ip home out oif eth0 masquerade random
-        add chain ip home pass { type filter hook forward priority 0; }; add rule ip home pass ip protocol udp drop'""")
+    router.shell("echo 1 >/proc/sys/net/ipv4/ip_forward")
+    add_rules("postrouting", "oif eth0 masquerade random", kind="nat", table="ip home", inside=router.inside)
+    add_rules("forward", "ip protocol udp drop", table="ip home", inside=router.inside)
 
     device = Machine(lab, f"d{number}", f"eth0 home{number} 192.168.1.10/24")
     device.shell("ip route add default via 192.168.1.1")

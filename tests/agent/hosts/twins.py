@@ -5,6 +5,7 @@
 import shutil
 
 from addresses import await_record, in_both, join
+from firewall import add_rules
 from lab import Machine, expect_cluster, expect_no_departure, throughout, unseen_by, within
 
 
@@ -51,9 +52,9 @@ def a_node_behind_nat_recognises_its_old_address(lab):
     """The router forwards both of its addresses, but only from outside."""
     w = Machine(lab, "w", "eth0 internet 203.0.113.1/24").start_witness("203.0.113.1")
     router = Machine(lab, "router", "eth0 internet 203.0.113.2/24 203.0.113.3/24", "eth1 home 192.168.1.1/24")
-    router.shell("sysctl -q net.ipv4.ip_forward=1; nft add table ip nat;"
-                 "nft add chain ip nat in '{ type nat hook prerouting priority -100; }'; nft add rule ip nat in iifname eth0 dnat to 192.168.1.2;"
-                 "nft add chain ip nat out '{ type nat hook postrouting priority 100; }'; nft add rule ip nat out oifname eth0 masquerade")
+    router.shell("sysctl -q net.ipv4.ip_forward=1")
+    add_rules("prerouting", "iifname eth0 dnat to 192.168.1.2", kind="nat", table="ip home", inside=router.inside)
+    add_rules("postrouting", "oifname eth0 masquerade", kind="nat", table="ip home", inside=router.inside)
     router.drop("iifname eth1")
     a = Machine(lab, "a", "eth0 home 192.168.1.2/24")
     a.shell("ip route add default via 192.168.1.1")

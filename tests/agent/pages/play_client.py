@@ -45,7 +45,7 @@ def odd_scenarios(count):
 
 class Server:
     def __init__(self, stage, *flags):
-        self.process = subprocess.Popen([sys.argv[1], "sim", "play", *flags], stdout=subprocess.PIPE, text=True)
+        self.process = stage.spawn("server", [sys.argv[1], "sim", "play", *flags], stdout=subprocess.PIPE, text=True)
         stage.callback(self.stop)
         self.url = self.process.stdout.readline().strip()
         assert self.url.startswith("http://127.0.0.1:"), self.url

@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from play_client import SMALL, Server, odd_scenarios, replay, spread, version
-from stage import play
+from stage import call, play
 
 ROOT = Path(__file__).resolve().parents[3]
 
@@ -128,7 +128,7 @@ def the_commands_name_what_is_wrong(stage):
                                (2, ["play", "--scenario", "nowhere.json"], "nowhere.json"), (2, ["play", "--port", "70000"], "--port"),
                                (1, ["play", "--port", taken], "cannot listen"), (2, ["cluster", "--set", "store_mode"], "store_fanout=1"),
                                (2, ["cluster", "--set", "store_mode=9"], "--set store_mode=9")]:
-        done = subprocess.run([sys.argv[1], "sim", *flags], capture_output=True, text=True)
+        done = call([sys.argv[1], "sim", *flags])
         assert (done.returncode, done.stdout) == (code, "") and words in done.stderr, (flags, done)
 
 

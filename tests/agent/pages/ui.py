@@ -159,11 +159,11 @@ def silence_and_many_tabs(tab: Tab, n1: Agent) -> None:
         other.close()
     tab.call("Page.bringToFront")
     tab.shows("#link", "live")  # on a busy machine, the other tabs may have starved this one
-    n1.process.send_signal(signal.SIGSTOP)
+    n1.freeze()
     tab.shows("#silence, #link, #tile-health", "no answer", "has not answered since 2", "unknown")
     assert set(tab.each(".tile", "getComputedStyle(e).filter")) == {"grayscale(1)"}
     tab.shoot("frozen")
-    n1.process.send_signal(signal.SIGCONT)
+    n1.thaw()
     tab.shows("#link", "live")
 
 

@@ -136,6 +136,7 @@ mkfifo "$work/ended"
 head -n 1 <"$work/ended" >/dev/null &
 reader=$!
 $AGENT --node unheard --bind "$net.20" --rpc-addr "$net.20:7373" --event-log - --join "$net.1" >"$work/ended" 2>"$work/unheard.log" &
+adopt unheard
 unheard=$!
 exits $reader 0
 started unheard

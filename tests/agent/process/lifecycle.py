@@ -7,7 +7,6 @@ import os
 import signal
 import socket
 import struct
-import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
@@ -107,9 +106,8 @@ def a_watcher_wakes_when_its_result_is_complete(stage: Stage) -> None:
     b = host(stage, 2, "key")
     first = b.get("/v1/services/web")
     assert first["complete"] is False
-    watch = subprocess.Popen([sys.argv[1], "service", "watch", "--rpc-addr", f"{b.ip}:7373", "--format", "json", "web"],
-                             stdout=(stage.work / "watch").open("w"))
-    stage.callback(watch.kill)
+    stage.spawn("watch", [sys.argv[1], "service", "watch", "--rpc-addr", f"{b.ip}:7373", "--format", "json", "web"],
+                stdout=(stage.work / "watch").open("w"))
     within("the watch has begun", lambda: "complete" in (stage.work / "watch").read_text())
     with ThreadPoolExecutor() as pool:
         blocked = pool.submit(b.get, f"/v1/services/web?index={first['index']}&wait=10m")

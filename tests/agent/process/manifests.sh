@@ -48,8 +48,8 @@ module=$(dirname "$HEARSAY")/src/agent/http/hearsay-http.so
 [ ! -e "$module" ] || install "$module" "$work/"
 as="setpriv --reuid=$user --regid=$user --clear-groups --no-new-privs --bounding-set=-all"
 $as env "$work/hearsay" version >/dev/null 2>&1 || as= # TMPDIR may be private too; setpriv itself still has root's rights
-# shellcheck disable=SC2046 # a list
-$as "$work/hearsay" agent $(cat "$work/arguments") >"$work/pod-0.log" 2>&1 &
+# shellcheck disable=SC2046,SC2086 # a list
+spawn pod-0 $as "$work/hearsay" agent $(cat "$work/arguments")
 first=$!
 
 probe() { # PATH CODE

@@ -84,13 +84,13 @@ publish 2 key "$third"
 within 'a3 joins after the rotation' has_only 3 "$third" 3
 
 # A member misses a rotation, and returns when it gets the file.
-kill -STOP "$pid"
+freeze "$pid"
 within 'a3 fails' has_line "$work/a1.log" 'problem member-failed'
 publish 1 key "$first"
 publish 2 key "$first"
 within 'the others rotate' has_only 1 "$first" 2
 publish 3 key "$first"
-kill -CONT "$pid"
+thaw "$pid"
 within 'a3 catches up' has_only 3 "$first" 3
 
 [ -n "${HEARSAY_LONG:-}" ] || exit 0

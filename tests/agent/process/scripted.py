@@ -5,7 +5,6 @@ import fcntl
 import json
 import os
 import signal
-import subprocess
 import sys
 import time
 from contextlib import suppress
@@ -16,7 +15,6 @@ from stage import Agent, Stage, play_side_by_side, within
 
 PROGRAM = os.path.abspath(sys.argv[1])
 MIXED = {"HEARSAY_KILL_MODE": "mixed"}
-CONTAINER = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"]
 
 # Parts of scripts. They run in the test's directory.
 SAY = "echo ${SERF_USER_EVENT:-$SERF_EVENT} >>got"
@@ -114,12 +112,6 @@ class Host(Agent):
 
     def crash(self) -> None:
         self.stop(signal.SIGKILL)
-
-
-def need_containers() -> None:
-    if subprocess.run([*CONTAINER, "true"], capture_output=True).returncode != 0:
-        print("skipped: no process namespaces here")
-        sys.exit(77)
 
 
 TESTS = []

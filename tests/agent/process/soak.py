@@ -15,14 +15,13 @@ import random
 import signal
 import socket
 import statistics
-import subprocess
 import sys
 import time
 from pathlib import Path
 from typing import Callable
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
-from stage import NET, Agent, Stage, play, within
+from stage import NET, Agent, Stage, end, play, soon, within
 
 LOAD_S = float(os.environ.get("SOAK_S", 600 if os.environ.get("HEARSAY_LONG") else 10))
 IS_LONG = LOAD_S >= 300
@@ -82,8 +81,6 @@ class Load:
     def __init__(self, stage: Stage, agents: list[Permanent]) -> None:
         self.stage, self.agents, self.random = stage, agents, random.Random(1)
         self.jobs: list[tuple[float, Callable[[], object]]] = []
-        self.visitors: set["subprocess.Popen[bytes]"] = set()
-        stage.callback(self.bury_all)
 
     def later(self, seconds: float, job: Callable[[], object]) -> None:
         self.jobs.append((time.monotonic() + seconds, job))
@@ -95,24 +92,13 @@ class Load:
             job()
         return not self.jobs
 
-    def bury(self, visitor: "subprocess.Popen[bytes]") -> None:
-        visitor.kill()
-        visitor.wait()
-        self.visitors.discard(visitor)
-
-    def bury_all(self) -> None:
-        for visitor in list(self.visitors):
-            self.bury(visitor)
-
     def member(self, agent: Permanent, k: int) -> None:
         place = f"{NET}.{10 + k % 200}:{10000 + k // 200}"
-        visitor = subprocess.Popen([sys.argv[1], "agent", "--node", f"v{k}", "--bind", place, "--rpc-addr", f"{NET}.9:0", "--tag", f"t{k}=x",
-                                    "--config-file", agent.home / "config", "--store", "--join", agent.ip],
-                                   stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        self.visitors.add(visitor)
+        visitor = self.stage.spawn(f"v{k}", [sys.argv[1], "agent", "--node", f"v{k}", "--bind", place, "--rpc-addr", f"{NET}.9:0",
+                                             "--tag", f"t{k}=x", "--config-file", agent.home / "config", "--store", "--join", agent.ip])
         life = self.random.uniform(0.3, 6 if IS_LONG else 1.5)
         self.later(life, lambda: visitor.send_signal(self.random.choice([signal.SIGINT, signal.SIGINT, signal.SIGTERM, signal.SIGKILL])))
-        self.later(life + 2, lambda: self.bury(visitor))
+        self.later(life + 2, lambda: end(visitor))
 
     def keys(self, agent: Permanent, k: int) -> None:
         agent.request("PUT", f"/v1/kv/expiring/{k}?ttl=2s", b"x" * 200)
@@ -187,10 +173,8 @@ def nothing_grows_for_ever(stage: Stage) -> None:
     within("the load ends", load.run_jobs)
     print(f"{k} members came and went in {LOAD_S:.0f} s")
     grown = [name for series in zip(*samples) for name in growth(list(series))] if IS_LONG else []
-    deadline = time.monotonic() + (300 if IS_LONG else 90)
-    while (left := [line for agent in agents for line in leftovers(agent, idle)]) and time.monotonic() < deadline:
-        time.sleep(0.5)
-    assert not grown and not left, f"grows: {grown}; stays: {left}"
+    is_clean = soon(lambda: not [line for agent in agents for line in leftovers(agent, idle)], 300 if IS_LONG else 90, 0.5)
+    assert not grown and is_clean, f"grows: {grown}; stays: {[line for agent in agents for line in leftovers(agent, idle)]}"
     within("they agree", lambda: len({json.dumps(agent.get("/v1/services")["services"]) for agent in agents}) == 1)
 
 

@@ -7,7 +7,6 @@
 # shellcheck source=tests/lib/stage.sh
 . "$(dirname "$0")/../../lib/stage.sh"
 program=$1
-patience_s=30
 
 is_at() {
     "$program" members | grep -qF "$1:"
@@ -25,17 +24,16 @@ ip addr add 10.1.0.1/24 dev near
 checks=$(seq 10 | sed 's|.*|{"name": "c&", "script": "echo >>'"$work"'/begun; exec sleep 100", "interval": "100ms", "timeout": "300s"}|' | paste -sd,)
 services=$(for i in $(seq 30); do echo "{\"name\": \"s$i\", \"checks\": [$checks]}"; done | paste -sd,)
 echo "{\"services\": [$services]}" >"$work/agent.json"
-"$program" agent --node a --store --data-dir "$work/data" --tags-file "$work/tags" --config-file "$work/agent.json" >"$work/a.log" 2>&1 &
-pid=$!
+spawn a "$program" agent --node a --store --data-dir "$work/data" --tags-file "$work/tags" --config-file "$work/agent.json"
 within 'the agent starts' is_at 10.1.0.1
 "$program" tags --set role=web >/dev/null || fail 'tags are written beside the loop'
 
-kill -STOP "$pid"
+freeze "$pid"
 seq 1000 | sed 's|.*|addr add 10.2.0.1/32 dev far\naddr del 10.2.0.1/32 dev far|' | ip -batch -
 for host in 2 3 4; do # its start and the overflow each make it look once
     ip addr flush dev near
     ip addr add "10.1.0.$host/24" dev near
-    kill -CONT "$pid"
+    thaw "$pid"
     within "it follows to 10.1.0.$host" is_at "10.1.0.$host"
 done
 

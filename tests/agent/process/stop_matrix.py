@@ -14,7 +14,8 @@ import time
 from dataclasses import astuple, dataclass
 from pathlib import Path
 
-from scripted import CONTAINER, GATE, MIXED, PROGRAM, Host, kill_all_in, need_containers, words, write_program
+from scripted import GATE, MIXED, PROGRAM, Host, kill_all_in, words, write_program
+from own_host import CONTAINER, need_containers
 from stage import Stage, is_listening, play_side_by_side, within
 
 LAUNCHERS = {
@@ -67,7 +68,7 @@ def agent_id(a: Host, c: Combination) -> int:
 
 def stop(a: Host, c: Combination) -> float:
     if c.who == "leave":
-        leave = subprocess.Popen([PROGRAM, "leave"], stdout=subprocess.DEVNULL)
+        leave = a.stage.spawn("leave", [PROGRAM, "leave"])
     elif c.who == "handler":
         Path("ask").touch()
     else:

@@ -9,7 +9,8 @@ import signal
 import socket
 from pathlib import Path
 
-from scripted import CONTAINER, SAY, SLOW, Host, expect, is_alive, need_containers, play_all, test, words, write_program
+from scripted import SAY, SLOW, Host, expect, is_alive, play_all, test, words, write_program
+from own_host import CONTAINER, need_containers
 from stage import Agent, within
 
 NOBODY = 65534

@@ -180,9 +180,7 @@ def a_script_that_ends_after_it_has_asked_for_the_stop_still_counts(stage: Stage
     got = stage.work / "got"
     script = f"echo $SERF_EVENT >>{got}; [ $SERF_EVENT = query ] || exit 0; {gate(stage, 'go')}; kill $PPID; sleep .05; echo bye"
     a = Agent(stage, "a", 1, "--event-handler", "query:halt,user:next=" + script).start()
-    query = stage.enter_context(subprocess.Popen([sys.argv[1], "query", "--rpc-addr", f"{a.ip}:7373", "--timeout", "90s", "halt"],
-                                                 stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True))
-    stage.callback(query.kill)
+    query = stage.spawn("query", [sys.argv[1], "query", "--rpc-addr", f"{a.ip}:7373", "--timeout", "90s", "halt"], stdout=subprocess.PIPE, text=True)
     within("the script waits", got.exists)
     a.run("event", "--coalesce=false", "next")
     (stage.work / "go").touch()
@@ -195,9 +193,7 @@ def the_handler_of_a_query_answers_and_leaves(stage: Stage, launcher: str = "") 
     a = Agent(stage, "a", 1, "--event-handler", f"query=echo bye; {launcher} {sys.argv[1]} leave --rpc-addr {NET}.1:7373").start()
     b, answers = Agent(stage, "b", 2, "--join", a.ip).start(), stage.work / "answers"
     within("b has joined", lambda: b.run("members").count("alive") == 2)
-    query = stage.enter_context(subprocess.Popen([sys.argv[1], "query", "--rpc-addr", f"{b.ip}:7373", "--timeout", "90s", "retire"],
-                                                 stdout=stage.enter_context(answers.open("w"))))
-    stage.callback(query.kill)
+    stage.spawn(answers, [sys.argv[1], "query", "--rpc-addr", f"{b.ip}:7373", "--timeout", "90s", "retire"])
     assert a.process.wait() == 0
     within("the answer arrives", lambda: "bye" in words(answers))
 
@@ -358,9 +354,7 @@ def a_script_has_all_its_input_after_the_agent_has_ended(stage: Stage) -> None:
 
 def an_agent_that_awaits_its_address_ends_only_at_a_stop(stage: Stage) -> None:
     log = stage.work / "1.log"
-    agent = stage.enter_context(subprocess.Popen([sys.argv[1], "agent", "--iface", "absent0", "--retry-join", f"{NET}.2"],
-                                                 stdout=stage.enter_context(log.open("w"))))
-    stage.callback(agent.kill)
+    agent = stage.spawn(log, [sys.argv[1], "agent", "--iface", "absent0", "--retry-join", f"{NET}.2"])
     within("it waits", lambda: "has no address" in log.read_text())
     for number in signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2, signal.SIGPIPE, signal.SIGALRM, signal.SIGTERM:
         agent.send_signal(number)
@@ -383,8 +377,7 @@ def a_program_leaves_while_a_seed_is_silent(stage: Stage) -> None:
     refusal = b"\x0d\x81\xa5Error\xa2no"
     a = Agent(stage, "a", 1).start()
     seed = stage.enter_context(socket.create_server((f"{NET}.3", 7946)))
-    program = subprocess.Popen([os.environ["LEADER"], "p", f"{NET}.2", "1", a.ip, f"{NET}.3"], stdout=subprocess.DEVNULL)
-    stage.callback(program.kill)
+    program = stage.spawn("leader", [os.environ["LEADER"], "p", f"{NET}.2", "1", a.ip, f"{NET}.3"])
     stage.enter_context(seed.accept()[0]).sendall(refusal)
     second_round = stage.enter_context(seed.accept()[0])
     assert a.run("members").count("alive") == 2

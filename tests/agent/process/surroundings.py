@@ -13,10 +13,7 @@ from stage import Agent, Stage, play_side_by_side, within
 
 
 def spawn(stage: Stage, *command: object) -> subprocess.Popen:
-    with (stage.work / "agent.log").open("w") as log:
-        process = subprocess.Popen(list(map(str, command)), stdout=log, stderr=log)
-    stage.callback(process.kill)
-    return process
+    return stage.spawn("agent", list(map(str, command)))
 
 
 def answers(address: str) -> bool:

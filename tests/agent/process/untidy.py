@@ -21,6 +21,7 @@ import time
 from contextlib import suppress
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
+from clients import encode
 from stage import NET, Agent, Stage, play, within
 
 SEED = int(os.environ.get("UNTIDY_SEED", 1))
@@ -36,19 +37,6 @@ HANDLERS = ["sleep 0.2", "user=sleep 1", "query=echo yes", "query=sleep 0.3; hea
 LIMITS = ["response_bytes_max=1", "response_bytes_max=100", "response_bytes_max=220", "query_bytes_max=200", "event_bytes_max=60",
           "queue_max=16", "streams_max=4", "recorder_records=1", "event_buffer=2", "store_changes=64", "packet_bytes_max=512",
           "tombstone_grace_ms=0", "restart_grace_ms=0", "copies_timeout_ms=100", "event_history_s=1", "event_bytes_per_second=1024"]
-
-
-def msgpack(value):
-    if isinstance(value, bool):
-        return bytes([0xC2 + value])
-    if isinstance(value, int):
-        return struct.pack(">BQ", 0xCF, value)
-    if isinstance(value, list):
-        return struct.pack(">BH", 0xDC, len(value)) + b"".join(msgpack(item) for item in value)
-    if isinstance(value, dict):
-        return struct.pack(">BH", 0xDE, len(value)) + b"".join(msgpack(part) for pair in value.items() for part in pair)
-    raw = value.encode() if isinstance(value, str) else value
-    return struct.pack(">BI", 0xDB, len(raw)) + raw
 
 
 class Requests:
@@ -100,7 +88,7 @@ class Requests:
     def rpc(self):
         commands = [("handshake", {"Version": 1})]
         commands += [self.any([self.cluster_command, self.local_command])() for _ in range(self.chance.randint(1, 4))]
-        return RPC, b"".join(msgpack({"Command": name, "Seq": seq}) + (b"" if body is None else msgpack(body))
+        return RPC, b"".join(encode({"Command": name, "Seq": seq}) + (b"" if body is None else encode(body))
                              for seq, (name, body) in enumerate(commands))
 
     def http(self, port, reads, writes):
@@ -165,11 +153,11 @@ class Member(Agent):
 
     def pause(self):
         self.paused_steps = self.chance.randint(10, 100)
-        self.process.send_signal(signal.SIGSTOP)
+        self.freeze()
 
     def resume(self):
         self.paused_steps = 0
-        self.process.send_signal(signal.SIGCONT)
+        self.thaw()
 
     def end(self, how):
         self.process.send_signal(how)

@@ -40,9 +40,7 @@ def real_clients_need_only_their_rights(stage):
             {"job_name": "services", "consul_sd_configs": [{"server": f"{NET}.1:{CONSUL}", "token": "observer"}],
              "relabel_configs": [{"target_label": "__address__", "replacement": f"{NET}.1:{OWN}"}]}]
     (stage.work / "prometheus.yml").write_text(json.dumps({"global": {"scrape_interval": "1s"}, "scrape_configs": jobs}))
-    with (stage.work / "prometheus.log").open("wb") as log:
-        prometheus = subprocess.Popen([PEERS / "clients/bin/prometheus", f"--web.listen-address={NET}.1:9090"], cwd=stage.work, stderr=log)
-    stage.callback(lambda: (prometheus.kill(), prometheus.wait()))
+    stage.spawn("prometheus", [PEERS / "clients/bin/prometheus", f"--web.listen-address={NET}.1:9090"], cwd=stage.work)
 
     def targets():
         with suppress(OSError):

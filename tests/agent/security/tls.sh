@@ -6,7 +6,7 @@ AGENT="$1 agent"
 # shellcheck source=tests/lib/stage.sh
 . "$(dirname "$0")/../../lib/stage.sh"
 command -v openssl >/dev/null || skip 'openssl is not installed'
-ls /usr/lib/*/faketime/libfaketime.so.1 >/dev/null 2>&1 || skip 'libfaketime is not installed'
+. "$(dirname "$0")/../../lib/wrong_clock.sh"
 
 certify() {
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout "$work/$1.key" -out "$work/$1.crt" -days 2 -subj "/CN=$1" -addext "subjectAltName=IP:$net.1" 2>/dev/null
@@ -68,9 +68,7 @@ for version in tls1:1 tls1_1:1 tls1_2:0 tls1_3:0; do
 done
 
 for age in 85d:expires 91d:expired; do
-    # The command faketime fails if a killed process once had the same id.
-    LD_PRELOAD=$(echo /usr/lib/*/faketime/libfaketime.so.1) FAKETIME="-${age%:*}" \
-        openssl req -x509 -key "$work/mac.key" -out "$work/wide.crt" -days 90 -subj /CN=old
+    $faked FAKETIME="-${age%:*}" openssl req -x509 -key "$work/mac.key" -out "$work/wide.crt" -days 90 -subj /CN=old
     kill -HUP "$pid"
     within "a certificate of $age" has_line "$work/t1.log" "wide.crt ${age#*:} at"
 done

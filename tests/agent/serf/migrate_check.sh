@@ -3,7 +3,6 @@
 #
 # migrate-check: what differs is listed, what is wrong is named with file and line; and Serf's own agent takes a file with every key that ours takes.
 PROGRAM=$1
-AGENT="$PROGRAM agent"
 . "$(dirname "$0")/../../lib/stage.sh"
 
 check() { # CODE FILE…
@@ -83,7 +82,7 @@ takes() {
     who=$1 file=$2
     shift 2
     "$@" agent -node=x -bind="$net.1" -rpc-addr="$net.1:7373" -encrypt= -snapshot= -role= -config-file="$file" >"$work/$who.log" 2>&1 &
-    pid=$!
+    adopt "$who"
     within "$who takes $file" serf members -rpc-addr="$net.1:7373"
     kill -9 $pid
     wait $pid 2>/dev/null
@@ -111,8 +110,7 @@ cat >"$work/all.json" <<END_OF_FILE
   "statsd_addr": "127.0.0.1:9", "broadcast_timeout": "5s"
 }
 END_OF_FILE
-serf agent -config-file "$work/all.json" >"$work/serf.log" 2>&1 &
-pid=$!
+spawn serf serf agent -config-file "$work/all.json"
 within "Serf takes the file" serf members -rpc-addr="$net.1:7373" -rpc-auth=token
 kill -9 $pid
 wait $pid 2>/dev/null
@@ -121,8 +119,7 @@ mkdir "$work/folder"
 mkdir "$work/folder/00.json"
 cp "$work/all.json" "$work/folder/10.json"
 echo '{"event_handlers": ["user:b=true"], "tags": {"c": "d"}}' >"$work/folder/20.json"
-$AGENT --config-dir "$work/folder" >"$work/ours.log" 2>&1 &
-pid=$!
+spawn ours "$PROGRAM" agent --config-dir "$work/folder"
 within "we take the folder" serf members -rpc-addr="$net.1:7373" -rpc-auth=token
 serf info -rpc-addr="$net.1:7373" -rpc-auth=token -format=json >"$work/info"
 grep -q '"user:a": "true"' "$work/info" && grep -q '"user:b": "true"' "$work/info" || fail "lists grow: $(cat "$work/info")"

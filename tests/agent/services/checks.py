@@ -3,7 +3,6 @@
 #
 # Checks speak HTTP and HTTPS, and health stays true while the host is in trouble. checks.py PROGRAM [TEST…]
 import ctypes
-import glob
 import json
 import os
 import resource
@@ -23,8 +22,8 @@ from typing import Any, Optional
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from stage import NET, Agent, Stage, play, within
+from wrong_clock import clock_in, set_clock
 
-FAKETIME = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")  # its command fails if a killed process once had the same id
 SAMPLES = Path(__file__).parent / "../samples"
 
 
@@ -161,13 +160,13 @@ def a_reset_behind_unread_data_ends_the_check(stage: Stage) -> None:
     a.register(*({"name": "web", "id": f"s{i}", "check": check} for i in range(16)))
     connections = [stage.enter_context(server.accept()[0]) for _ in range(16)]
     assert all(connection.recv(4096).startswith(b"GET") for connection in connections)
-    a.process.send_signal(signal.SIGSTOP)
+    a.freeze()
     os.waitpid(a.process.pid, os.WUNTRACED)
     for connection in connections:
         connection.sendall(b"HTTP/1.1 100 Continue\r\n" + b"X:y\r\n" * 6000)
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         connection.close()
-    a.process.send_signal(signal.SIGCONT)
+    a.thaw()
     within("all have a result", lambda: all("no result yet" not in one["output"] for one in a.get("/v1/services/web")["services"]))
 
 
@@ -226,14 +225,13 @@ def health_spreads_while_the_disk_fails(stage: Stage) -> None:
 
 def health_spreads_while_the_clock_is_wrong(stage: Stage) -> None:
     offset = stage.work / "offset"
-    offset.write_text("+0")
+    set_clock(offset, "+0")
     a = Agent(stage, "a", 1).start()
     Agent(stage, "b", 2, "--join", a.ip).start()
-    c = Agent(stage, "c", 3, "--join", a.ip).start(LD_PRELOAD=FAKETIME[0], FAKETIME_TIMESTAMP_FILE=str(offset), FAKETIME_CACHE_DURATION="1",
-                                                   DONT_FAKE_MONOTONIC="1", ASAN_OPTIONS="verify_asan_link_order=0")
+    c = Agent(stage, "c", 3, "--join", a.ip).start(**clock_in(offset))
     c.register({"name": "db", "check": {"ttl": "1h", "status": "passing"}})
     within("it is known", lambda: shown(a, "db").get("healthy"))
-    offset.write_text("-7200")
+    set_clock(offset, "-7200")
     within("c notices it", lambda: "problem clock-wrong" in c.log.read_text())
     assert "clock" in c.call("kv put", "k", "v").stderr
     c.run("service fail", "db")
@@ -307,8 +305,8 @@ def the_stored_sample_opens(stage: Stage) -> None:
     assert [check["name"] for check in json.loads(a.run("service checks", "--format", "json"))["services"][0]["checks"]] == ["ttl", "second"]
 
 
-if not FAKETIME or not all(map(shutil.which, ["dig", "openssl"])):
-    print("skipped: dig, faketime or openssl is not installed")
+if not all(map(shutil.which, ["dig", "openssl"])):
+    print("skipped: dig or openssl is not installed")
     raise SystemExit(77)
 play([requests_are_as_defined, many_https_checks_keep_their_connections, a_reset_behind_unread_data_ends_the_check,
       a_lack_of_descriptors_blames_no_service, a_script_that_does_not_die_fails,

@@ -48,8 +48,8 @@ expect 'Transfer failed' AXFR hearsay
 
 # forwarded, as a machine's own resolver would
 if command -v dnsmasq >/dev/null; then
-    dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --user="$(id -un)" --pid-file= --port=8653 --listen-address="$net.3" \
-        --bind-interfaces --server="/hearsay/$net.1#8600" >"$work/dnsmasq.log" 2>&1 &
+    spawn dnsmasq dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --user="$(id -un)" --pid-file= --port=8653 --listen-address="$net.3" \
+        --bind-interfaces --server="/hearsay/$net.1#8600"
     forwarded() {
         dig "@$net.3" -p 8653 +short +tries=1 "$@" | grep -q -x -F -e "$net.2"
     }

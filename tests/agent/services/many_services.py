@@ -149,8 +149,7 @@ def a_reload_changes_all_services(stage: Stage) -> None:
         report(a, f"a reload that {verb} all services", max(worst, worst_ping_ms(a, [], 3 * IS_LONG)))
     file.write_text(json.dumps({"services": services("d")}))
     send(stage, RPC, HANDSHAKE + pack(Command="reload", Seq=1))
-    while not counts(a):
-        pass
+    within("the reload has begun", lambda: counts(a), pause_s=0.0001)
     a.stop()  # in the middle of the reload
     assert counts(a.start()) == {"d": (OWN_SERVICES, OWN_SERVICES)}
 

@@ -17,6 +17,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
+from firewall import drop, mend
+from own_host import enter
 from stage import NET, Agent, Stage, play, within
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -33,7 +35,7 @@ class Backend(BaseHTTPRequestHandler):
 
 
 def build_network() -> None:
-    commands = ["link set lo up", "link add lan up type veth peer name other", "link set other up", f"address add {CLIENT}/24 dev lan",
+    commands = ["link add lan up type veth peer name other", "link set other up", f"address add {CLIENT}/24 dev lan",
                 f"route add local 10.0.0.0/28 dev lo src {CLIENT}"]
     subprocess.run(["ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
     threading.Thread(target=ThreadingHTTPServer(("", 80), Backend).serve_forever, daemon=True).start()
@@ -50,9 +52,10 @@ def register_as_in_the_manual(agent: Agent, *flags: str) -> None:
 
 
 def spawn(stage: Stage, *words: object) -> None:
-    with (stage.work / "client.log").open("ab") as log:
-        process = stage.enter_context(subprocess.Popen(words, stdout=log, stderr=log, cwd=stage.work))
-    stage.callback(process.terminate if "-W" in words else process.kill)  # a master of HAProxy must end its workers
+    process = stage.spawn("client", words, cwd=stage.work)
+    if "-W" in words:  # a master of HAProxy must end its workers
+        stage.callback(process.wait)
+        stage.callback(process.terminate)
 
 
 def spawn_traefik(stage: Stage, *flags: str) -> None:
@@ -223,9 +226,8 @@ def a_handler_drops_a_dead_server_during_a_large_import(stage: Stage) -> None:
     old, canary = serve_behind(stage, a)
 
     # Large packets do not reach the balancer, so the import lasts for as long as the test needs.
-    rule = f"type filter hook input priority 0; ip daddr {a.ip} meta length > 2000 drop;"
-    subprocess.run(["nft", "-f", "-"], input=f"table ip slow {{ chain link {{ {rule} }}; }}\n", text=True, check=True)
-    stage.callback(subprocess.run, ["nft", "delete table slow"])
+    drop(f"ip daddr {a.ip} meta length > 2000")
+    stage.callback(mend)
 
     lines = (json.dumps({"key": f"unrelated/{number}", "value": os.urandom(3000).hex()}) + "\n" for number in range(1000))
     (stage.work / "lines").write_text("".join(lines))
@@ -303,12 +305,9 @@ def a_seed_that_joins_itself_waits_for_its_servers(stage: Stage) -> None:
 if not (PEERS / "clients/bin/traefik").exists() or not all(map(shutil.which, ("curl", "haproxy", "jq", "nft"))):
     print("skipped: it needs curl, jq, nftables, HAProxy, Consul and Traefik (./dev setup, with micromamba)")
     sys.exit(77)
-if "HEARSAY_OWN_NET" not in os.environ:
-    if subprocess.run(["unshare", "-nm", "ip", "link", "add", "type", "veth"], capture_output=True).returncode != 0:
-        print("skipped: it needs a network namespace")
-        sys.exit(77)
-    variables = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
-    os.execvpe("unshare", ["unshare", "-nm", *sys.argv], {**variables, "HEARSAY_OWN_NET": "1"})
+enter("ip link add type veth")
+for variable in [name for name in os.environ if name.lower().endswith("_proxy")]:
+    del os.environ[variable]
 
 build_network()
 play([a_canary_gets_little_although_getaddrinfo_prefers_it, haproxy_gives_the_canary_one_percent,

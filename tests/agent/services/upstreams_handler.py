@@ -19,10 +19,7 @@ def haproxy_follows_the_handler_through_a_failure_and_a_recovery(stage: Stage) -
         folder = stage.work / f"web{number}"
         folder.mkdir(exist_ok=True)
         (folder / "index.html").write_text(str(number))
-        server = subprocess.Popen([sys.executable, "-m", "http.server", "--bind", f"{NET}.{number}", "--directory", folder, "8000"],
-                                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        stage.callback(server.kill)
-        return server
+        return stage.spawn(f"web{number}", [sys.executable, "-m", "http.server", "--bind", f"{NET}.{number}", "--directory", folder, "8000"])
 
     def ask() -> str:
         try:
@@ -43,8 +40,7 @@ def haproxy_follows_the_handler_through_a_failure_and_a_recovery(stage: Stage) -
                   "check": {"tcp": f"{NET}.{number}:8000", "interval": "100ms"}}
                  for number, more in ((2, {"weights": {"passing": 3}}), (3, {}), (4, {"standby": True}))))
     within("both servers are listed", lambda: upstreams.exists() and upstreams.read_text().count("server ") == 2)
-    haproxy = subprocess.Popen(["env", f"WEB={NET}.1:8080", "haproxy", "-W", "-db", "-p", pid_file, "-f", EXAMPLE / "frontend.cfg", "-f", upstreams],
-                               stdout=(stage.work / "haproxy.log").open("w"), stderr=subprocess.STDOUT)
+    haproxy = stage.spawn("haproxy", ["env", f"WEB={NET}.1:8080", "haproxy", "-W", "-db", "-p", pid_file, "-f", EXAMPLE / "frontend.cfg", "-f", upstreams])
     stage.callback(haproxy.wait)
     stage.callback(haproxy.terminate)
     expect_servers(web2=6, web3=2)
@@ -73,8 +69,7 @@ while True:
 def the_handler_waits_for_the_end_of_a_reload(stage: Stage) -> None:
     """At first the pid file is empty and the stand-in ignores the signal, as during a reload of HAProxy."""
     upstreams, pid_file = stage.work / "upstreams.cfg", stage.work / "haproxy.pid"
-    proxy = stage.enter_context(subprocess.Popen([sys.executable, "-c", RELOADING], stdin=subprocess.PIPE, stdout=subprocess.PIPE))
-    stage.callback(proxy.kill)
+    proxy = stage.spawn("proxy", [sys.executable, "-c", RELOADING], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     proxy.stdout.readline()
     pid_file.touch()
 
@@ -89,7 +84,7 @@ def the_handler_waits_for_the_end_of_a_reload(stage: Stage) -> None:
 
 def the_handler_spares_a_process_that_has_the_id_of_a_former_haproxy(stage: Stage) -> None:
     script = "import signal, sys; signal.signal(signal.SIGUSR2, lambda *_: sys.exit(1)); print(flush=True); sys.stdin.read()"
-    other = stage.enter_context(subprocess.Popen([sys.executable, "-c", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+    other = stage.spawn("other", [sys.executable, "-c", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     other.stdout.readline()
     (stage.work / "haproxy.pid").write_text(str(other.pid))
 

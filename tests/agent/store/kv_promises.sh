@@ -110,10 +110,7 @@ serves 8
 kv get --detailed unsure | grep -Eq '^writer +unknown' || fail "a8 no longer knows the writer"
 
 # ---- a clock that is two hours ahead, and right after a restart ----
-for library in /usr/lib/*/faketime/libfaketimeMT.so.1; do
-    [ -e "$library" ] || { echo 'skipped: faketime is not installed' && exit 77; }
-done
-faked="env LD_PRELOAD=$library ASAN_OPTIONS=verify_asan_link_order=0 FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1"
+. "$(dirname "$0")/../../lib/wrong_clock.sh"
 AGENT="$faked FAKETIME=+7200 $HEARSAY agent"
 serves 3
 AGENT="$HEARSAY agent"
