@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * Events and queries at a fixed rate, with a key: the highest rate at which each reaches all agents, ours beside Serf's. Then more events
- * than a cluster carries: it may refuse or delay them, but must lose none that it accepted. Last, how soon a member
- * that was cut off for 5 s has what passed meanwhile.
+ * Events and queries at a fixed rate, with a key: the highest rate at which each reaches all agents and no backlog grows, ours beside
+ * Serf's. Then more events than a cluster carries: it may refuse or delay them, but must lose none that it accepted. Last, how soon a
+ * member that was cut off for 5 s has what passed meanwhile.
  */
 #include "bench/agents.h"
 #include "bench/clock.h"
 #include "bench/report.h"
 #include "bench/seen.h"
+
+#include <hearsay/hearsay.h>
 
 #include <math.h>
 #include <poll.h>
@@ -23,6 +25,8 @@
 #define CUT_S 5
 #define CUT_PATIENCE_S 40
 #define QUERY_TIMEOUT_NS 1000000000u
+#define BACKLOG_JITTER_S 0.05 /* a backlog may differ by the messages of this time without counting as growing */
+#define LONG_RUN_FACTOR 5
 
 struct load {
     unsigned rate, senders;
@@ -34,6 +38,7 @@ struct tally {
     unsigned sent, refused, reached_all, failures;
     uint32_t everybody, *heard_by; /* for each message, one bit per agent */
     double cpu_ms;
+    double least_backlog[4]; /* in each quarter of the time of sending */
 };
 
 struct client {
@@ -96,13 +101,25 @@ static void send_message(struct rpc *rpc, unsigned number, bool is_query)
     (void)rpc_send(rpc, is_query ? "query" : "event", writer_bytes(&w));
 }
 
+/* The backlog is all that was due and has not reached everybody, even if it still waits here. A short stall does not raise its minimum. */
+static void note_backlog(struct tally *t, struct load load, double elapsed_s)
+{
+    unsigned quarter = (unsigned)(4 * elapsed_s / load.seconds);
+    if (quarter < 4) {
+        t->least_backlog[quarter] = fmin(t->least_backlog[quarter], elapsed_s * load.rate - t->reached_all);
+    }
+}
+
 /* The first clients send, and one more for each agent listens to events. */
 static struct tally offer(const struct agents *a, struct load load)
 {
     struct client clients[SENDERS_MAX + AGENTS_MAX] = {0};
     struct pollfd polled[SENDERS_MAX + AGENTS_MAX] = {0};
     unsigned count = load.senders + (load.is_query ? 0 : a->count), total = (unsigned)(load.rate * load.seconds);
-    struct tally t = {.everybody = (1u << a->count) - 1, .heard_by = calloc(total, sizeof(uint32_t)), .cpu_ms = -agents_cpu_total_ms(a)};
+    struct tally t = {.everybody = (1u << a->count) - 1,
+                      .heard_by = calloc(total, sizeof(uint32_t)),
+                      .cpu_ms = -agents_cpu_total_ms(a),
+                      .least_backlog = {total, total, total, total}};
     for (unsigned i = 0; i < count; i++) {
         bool listens = i >= load.senders;
         if (!rpc_open(&clients[i].rpc, a->at[listens ? i - load.senders : i].address, AGENTS_RPC_PORT, clock_seconds(10)) ||
@@ -125,6 +142,7 @@ static struct tally offer(const struct agents *a, struct load load)
             }
             polled[i] = (struct pollfd){.fd = clients[i].rpc.fd, .events = POLLIN};
         }
+        note_backlog(&t, load, (double)(now - start) / 1e6);
         (void)poll(polled, count, 1);
     }
     for (unsigned i = 0; i < count; i++) {
@@ -149,33 +167,69 @@ struct carried {
     double rate, cpu_us;
 };
 
-/* Raises the rate in steps of 1, 2, 5, 10 until a message misses an agent. Serf misses some at any rate, so it may miss a tenth. */
-static struct carried climb(enum agents_kind kind, unsigned count, struct load load)
+/* 10, 20, 50, 80, 100, 200 and so on. */
+static unsigned rate_of_step(unsigned step)
+{
+    static const unsigned rates[] = {10, 20, 50, 80};
+    return rates[step % 4] * (unsigned)lround(pow(10, floor(step / 4.0)));
+}
+
+/* Sets `carried` if the cluster keeps up. Serf misses some messages at any rate, which looks like a backlog. So it only has to deliver
+ * nine in ten. */
+static bool try_step(const struct agents *a, struct load load, unsigned step, struct carried *carried)
+{
+    load.rate = rate_of_step(step);
+    struct tally t = offer(a, load);
+
+    unsigned total = (unsigned)(load.rate * load.seconds);
+    bool is_steady = t.least_backlog[3] <= t.least_backlog[1] + ceil(load.rate * BACKLOG_JITTER_S);
+    bool keeps_up = a->kind == AGENTS_SERF ? t.reached_all >= total * 9 / 10 : t.reached_all == total && is_steady;
+    if (keeps_up) {
+        *carried = (struct carried){load.rate, t.cpu_ms * 1e3 / t.sent / a->count};
+    }
+    return keeps_up;
+}
+
+/* Raises the rate from this step on. Returns the first step at which the cluster falls behind. */
+static unsigned climb(enum agents_kind kind, unsigned count, struct load load, unsigned step, struct carried *carried)
 {
     struct agents a = gathered(kind, count);
-    struct carried carried = {0, 0};
-    for (unsigned step = 0;; step++) {
-        struct tally t = offer(&a, load);
-        if (t.reached_all < (unsigned)(load.rate * load.seconds * (kind == AGENTS_SERF ? 0.9 : 1))) {
-            break;
-        }
-        carried = (struct carried){load.rate, t.cpu_ms * 1e3 / t.sent / count};
-        load.rate = step % 3 == 1 ? load.rate / 2 * 5 : load.rate * 2;
+    while (try_step(&a, load, step, carried)) {
+        step++;
     }
     agents_stop(&a);
-    return carried;
+    return step;
+}
+
+/* The rate limit allows a burst, which hides a small excess in a short run. So a rate counts only after a long run on a new cluster. */
+static struct carried sustain(unsigned count, struct load load)
+{
+    struct carried briefly, lasting = {0, 0};
+    unsigned step = climb(AGENTS_HEARSAY, count, load, load.is_query ? 0 : 4, &briefly);
+
+    load.seconds *= LONG_RUN_FACTOR;
+    for (bool keeps_up = false; step > 0 && !keeps_up; step--) {
+        struct agents a = gathered(AGENTS_HEARSAY, count);
+        keeps_up = try_step(&a, load, step - 1, &lasting);
+        agents_stop(&a);
+    }
+    return lasting;
 }
 
 static void compare(unsigned count, struct load load, double least)
 {
+    struct carried ours = sustain(count, load), theirs = {0, 0};
+    (void)climb(AGENTS_SERF, count, load, 0, &theirs);
+
     char what[64];
-    load.rate = load.is_query ? 10 : 100;
-    struct carried ours = climb(AGENTS_HEARSAY, count, load);
-    load.rate = 10;
-    struct carried theirs = climb(AGENTS_SERF, count, load);
     snprintf(what, sizeof what, "%s that reach all of %u agents", load.is_query ? "queries" : "events", count);
     report_multiple(what, "1/s", ours.rate, "serf", theirs.rate, NAN);
     report_multiple("the same", "1/s", ours.rate, "goal", least, 1);
+    if (!load.is_query) {
+        struct hearsay_options defaults;
+        hearsay_options_lan(&defaults);
+        report_value("with event_bytes_per_second at", "KiB/s", defaults.event_bytes_per_second / 1024.0);
+    }
     report_ratio("CPU per agent for each of them", "us", ours.cpu_us, "serf", theirs.cpu_us, NAN);
 }
 
