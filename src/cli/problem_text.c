@@ -7,10 +7,10 @@
 #include "core/base/bytes.h"
 #include "cli/columns.h"
 #include "cli/plain.h"
+#include "cli/wrap.h"
 #include "common/explain/line.h"
 
 #define NAMES_SHOWN 3
-#define COLUMNS 100
 
 const char *problem_tame(const char *text, char out[PROBLEM_TEXT])
 {
@@ -62,24 +62,7 @@ const char *problem_silence(const json_t *answer, const json_t *member, char out
 
 void problem_print_wrapped(const char *text, int column, int indent)
 {
-    for (char before = '\0'; *text != '\0'; text += before != '\0') {
-        size_t command = text[0] == '`' ? 1 + strcspn(text + 1, "`\n") : 0, size = command + strcspn(text + command, " \n");
-        char *word = plain_tame_copy(bytes_of(text, size));
-
-        if (before == '\n' || (before == ' ' && column + 1 + columns_width(word) > COLUMNS)) {
-            column = printf("\n%*s", indent, "") - 1;
-        } else if (before == ' ') {
-            column += printf(" ");
-        }
-
-        fputs(word, stdout);
-        column += columns_width(word);
-        free(word);
-
-        text += size;
-        before = *text;
-    }
-    putchar('\n');
+    wrap_print(stdout, text, (struct wrap){.width = wrap_width(WRAP_WIDEST), .column = column, .indent = indent});
 }
 
 enum rank { RANK_CRITICAL, RANK_WARNING, RANK_NOTE, RANKS };

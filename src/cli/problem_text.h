@@ -20,7 +20,7 @@ const char *problem_nodes(const json_t *problem, char out[PROBLEM_TEXT]);
 const char *problem_age(const json_t *answer, const json_t *object, const char *key, char out[16]);
 /* A sentence about a member that has not sent its list. */
 const char *problem_silence(const json_t *answer, const json_t *member, char out[PROBLEM_TEXT]);
-/* Prints the lines of a text within 100 columns. The cursor is at `column`, and further lines are indented. A `command` stays whole. */
+/* Prints a text within the terminal, or 100 columns. The cursor is at `column`, and further lines are indented. A `command` stays whole. */
 void problem_print_wrapped(const char *text, int column, int indent);
 
 enum problem_choice { PROBLEMS_UNEXPLAINED, PROBLEMS_ALL };

@@ -5,6 +5,7 @@
 #include "cli/suggest.h"
 
 #include "agent/base/text.h"
+#include "agent/config/setup.h"
 
 static const struct {
     const char *group, *word, *command;
@@ -70,6 +71,9 @@ struct suggestion suggest_flag(const struct command *command, const char *token)
         suggestion_offer(&s, flag->name, shown);
         if (strcmp(flag->name, "format") == 0 && strstr(flag->argument, "json") != NULL) {
             suggestion_offer_synonym(&s, "json", "--format json");
+        }
+        if (strcmp(flag->name, "set") == 0 && strcmp(flag->argument, "OPTION=VALUE") == 0) {
+            config_offer_options(&s, true);
         }
     }
     suggestion_offer(&s, "help", "--help");
