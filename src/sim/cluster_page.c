@@ -50,10 +50,10 @@ static void text_deaths(const struct cluster_report *report, FILE *out)
 {
     for (size_t i = 0; i < report->death_count && report->death_count <= DEATHS_TOLD_MAX; i++) {
         const struct report_death *death = &report->deaths[i];
-        fprintf(out, "death of n%-6u at %7.2f s   first detected after %6.2f s, by ", death->number + 1,
+        fprintf(out, "death of n%-6u at %.2f s: first detected after %.2f s, by ", death->number + 1,
                 (double)(death->at - report->began_at) / 1e6, (double)(death->first_at - death->at) / 1e6);
         text_share(death->seen, death->observers, out);
-        fprintf(out, " after %6.2f s\n", (double)(death->last_at - death->at) / 1e6);
+        fprintf(out, " after %.2f s\n", (double)(death->last_at - death->at) / 1e6);
     }
 }
 
@@ -78,22 +78,27 @@ static struct reach reach_of(const struct report_news_list *list, unsigned share
 
 static void text_reach(const struct report_news_list *list, const char *noun, FILE *out)
 {
-    for (unsigned i = 0; i < REPORT_SHARES && list->count > 0; i++) {
+    for (unsigned i = 0; i < REPORT_SHARES && list->count > 1; i++) {
         struct reach reach = reach_of(list, i);
-        fprintf(out, "%s reach      %3u %% of the nodes after %.4f s, at most %.4f s: %zu of %zu %ss\n", noun, report_shares[i], reach.mean_s,
-                reach.most_s, reach.count, list->count, noun);
+        fprintf(out, "%s reach      %3u %% of nodes after %.4f s, at most %.4f s: %zu of %zu\n", noun, report_shares[i], reach.mean_s,
+                reach.most_s, reach.count, list->count);
     }
 }
 
-static void text_events(const struct cluster_report *report, FILE *out)
+/* A row for each event or write, unless there are more than told_max. */
+static void text_news(const struct cluster_report *report, const struct report_news_list *list, const char *noun, size_t told_max,
+                      FILE *out)
 {
-    for (size_t i = 0; i < report->events.count && report->events.count <= NEWS_TOLD_MAX; i++) {
-        const struct report_news *news = &report->events.at[i];
-        fprintf(out, "event of n%-6u at %7.2f s   heard by half after %8.3f s, by ", news->number + 1,
-                (double)(news->at - report->began_at) / 1e6, news->reach_s[0]);
+    for (size_t i = 0; i < list->count && list->count <= told_max; i++) {
+        const struct report_news *news = &list->at[i];
+        fprintf(out, "%s of n%-6u at %.2f s: reached ", noun, news->number + 1, (double)(news->at - report->began_at) / 1e6);
+        if (news->reach_s[0] >= 0) {
+            fprintf(out, "half after %s, ", amount_of_time(news->reach_s[0]).text);
+        }
         text_share(news->seen, news->hearers, out);
-        fprintf(out, " after %.3f s\n", (double)(news->last_at - news->at) / 1e6);
+        fprintf(out, " after %s\n", amount_of_time(news->seen > 0 ? (double)(news->last_at - news->at) / 1e6 : 0).text);
     }
+    text_reach(list, noun, out);
 }
 
 static void text_sites(const struct cluster_report *report, FILE *out)
@@ -132,7 +137,7 @@ static void text_cost(const struct cluster_report *report, FILE *out)
     if (cost->watching_s > 0) {
         fprintf(out, "CPU time         %.1f s joining, %.1f s running: %.1f times faster than real time, %.0f inputs a second\n",
                 cost->meeting_s, cost->watching_s, times_real_time(report), inputs_per_second(report));
-        fprintf(out, "memory           %.2f GiB at most, %.1f KiB for each node\n", (double)cost->peak_bytes / (1 << 30),
+        fprintf(out, "memory           %.0f MiB at most, %.1f KiB for each node\n", (double)cost->peak_bytes / (1 << 20),
                 (double)report->node_bytes / 1024);
     }
 }
@@ -157,9 +162,8 @@ static void text_verdicts(const struct cluster_report *report, FILE *out)
 void report_details(const struct cluster_report *report, FILE *out)
 {
     const struct report_sample *last = last_sample(report);
-    text_events(report, out);
-    text_reach(&report->events, "event", out);
-    text_reach(&report->writes, "write", out);
+    text_news(report, &report->events, "event", NEWS_TOLD_MAX, out);
+    text_news(report, &report->writes, "write", 1, out);
     text_deaths(report, out);
     trouble_report_text(&report->troubles, out);
     text_verdicts(report, out);
@@ -176,7 +180,8 @@ void report_details(const struct cluster_report *report, FILE *out)
             per_node_second(report, last->wire_bytes));
     for (unsigned type = 0; type < REPORT_TYPES; type++) {
         if (report->messages[type] > 0) {
-            fprintf(out, "  %-14s %8.3f messages %8.1f bytes\n", type_names[type], per_node_second(report, report->messages[type]),
+            const char *name = strcmp(type_names[type], "recipient") == 0 ? "name header" : type_names[type];
+            fprintf(out, "  %-14s %8.3f messages %8.1f bytes\n", name, per_node_second(report, report->messages[type]),
                     per_node_second(report, report->message_bytes[type]));
         }
     }
@@ -195,10 +200,29 @@ static void conclude_news(const struct cluster_report *report, const struct repo
         young += news->reach_s[ALL] < 0 && (age_s <= 1 || age_s <= all.most_s);
     }
     fprintf(out, "%zu of %zu %s reached all nodes", all.count, list->count, nouns);
-    if (all.count > 0) {
+    if (all.count == 1 && list->count == 1) {
+        fprintf(out, ", after %s", amount_of_time(all.most_s).text);
+    } else if (all.count > 0) {
         fprintf(out, ", after %s on average and %s at most", amount_of_time(all.mean_s).text, amount_of_time(all.most_s).text);
     }
     fprintf(out, young == 0 ? ".\n" : young == 1 ? ". %zu was still under way at the end.\n" : ". %zu were still under way at the end.\n", young);
+}
+
+/* A node may miss a failure because the member returns, the node itself fails, or the run ends. */
+static void conclude_deaths(const struct cluster_report *report, FILE *out)
+{
+    bool is_seen_by_all = true;
+    for (size_t i = 0; i < report->death_count; i++) {
+        is_seen_by_all &= report->deaths[i].seen >= report->deaths[i].observers;
+    }
+
+    fputs(is_seen_by_all ? "All nodes detected " : "Some of the nodes detected ", out);
+    if (report->death_count == 1) {
+        fputs("the failure", out);
+    } else {
+        fprintf(out, "%zu failures, each", report->death_count);
+    }
+    fprintf(out, " within %s.\n", amount_of_time((double)report->slowest_death_us / 1e6).text);
 }
 
 void report_conclusion(const struct cluster_report *report, const struct report_subject *subject, FILE *out)
@@ -216,8 +240,7 @@ void report_conclusion(const struct cluster_report *report, const struct report_
         conclude_news(report, &report->writes, "writes", out);
     }
     if (report->death_count > 0) {
-        fprintf(out, "The nodes noticed %zu death%s, the slowest node after %s.\n", report->death_count, report->death_count == 1 ? "" : "s",
-                amount_of_time((double)report->slowest_death_us / 1e6).text);
+        conclude_deaths(report, out);
     }
     if (report->converged_s < 0) {
         fprintf(out, "The nodes do not agree at the end: %.1f %% of them know all members and tags.\n", last->coverage * 100);
@@ -230,7 +253,7 @@ void report_conclusion(const struct cluster_report *report, const struct report_
     } else {
         fprintf(out, "%" PRIu64 " of %" PRIu64 " verdicts were wrong: the member ran and could be reached.\n", report->wrong, report->verdicts);
     }
-    fprintf(out, "Without headers, a node sent %s on average. The busiest node, n%u, sent %s.\n",
+    fprintf(out, "Without headers, a node sent %s on average.\nThe busiest node, n%u, sent %s.\n",
             amount_of_traffic(per_node_second(report, last->bytes + last->stream_bytes)).text, report->busiest + 1,
             amount_of_traffic((double)report->busiest_bytes / report->seconds).text);
     if (report->cluster->world->options.sites != NULL) {
