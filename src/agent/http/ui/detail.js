@@ -5,7 +5,7 @@
 import { place } from "./address.js";
 import { read, unless } from "./ask.js";
 import { diagnosisOf } from "./diagnosis.js";
-import { at, endpoint, facts, healthOf, inWords, line, make, milliseconds, moment, patch, prose, statusOf, tagsOf, troubles, withDates } from "./draw.js";
+import { advice, at, endpoint, facts, healthOf, inWords, line, make, milliseconds, moment, patch, prose, statusOf, tagsOf, troubles, withDates } from "./draw.js";
 import { servicesOf } from "./services.js";
 
 let shown = "", opener = null;
@@ -39,7 +39,7 @@ export async function refreshDetail(members) {
   const [why, services] = await Promise.all([read(`/v1/why/${encodeURIComponent(m.name)}`).catch(unless(404)), servicesOf(m.name)]);
   if (shown !== m.name) return;
   const records = why?.records.reverse() ?? [], hadTrouble = m.status !== "alive" || troubles.has(m.name) || records.some((r) => /suspect|failed/.test(r.event));
-  patch(at("diagnosis"), hadTrouble ? prose(diagnosisOf(m) || "Asking the other members …") : []);
+  patch(at("diagnosis"), hadTrouble ? advice(diagnosisOf(m) || "Asking the other members …") : []);
   patch(at("member-services"), services);
   at("why-none").hidden = records.length > 0;
   patch(at("why"), withDates(records.map((r) => {

@@ -150,7 +150,7 @@ export function line(ms, title, status, cause) {
   const time = make("time", "", clock(ms));
   time.dateTime = new Date(ms).toISOString();
   time.title = moment(ms);
-  return make("li", status, make("div", "what", make("span", "title", ...title), time), cause ? make("div", "cause", ...prose(cause)) : null);
+  return make("li", status, make("div", "what", make("span", "title", ...title), time), cause ? make("div", "cause", ...advice(cause)) : null);
 }
 
 // These lines, with the date above the first of each day.

@@ -16,6 +16,7 @@ export const isApart = () => [...troubles.values()].some((one) => one.cause === 
 export function agreement(peer, store) {
   const behind = store.root_epoch - peer.equal_epoch;
   if (isBehind(peer.name)) return ["suspect", troubles.get(peer.name).cause];
+  if (peer.hasFailed) return ["suspect", "failed"];
   if (peer.up && isBehind(store.name)) return ["suspect", "this node is behind"];
   if (peer.up && peer.equal_epoch > 0 && peer.said?.root_epoch > peer.equal_epoch) return ["", "differed at the last comparison"];
   return !peer.up ? ["left", "offline"] : peer.equal_epoch === 0 ? ["", "not compared yet"]
@@ -27,6 +28,16 @@ export function inShort(store, peers, failed = []) {
   const found = [...others.map((p) => agreement(p, store)[0]), ...failed.map(() => "suspect")], equal = found.filter((one) => one === "alive").length;
   return { up: found.length, equal, status: isApart() || found.includes("suspect") ? "suspect" : equal === found.length ? "alive" : "" }; // "": some are not compared yet
 }
+
+// The agent no longer lists a failed replica among its peers, but the verdict counts it.
+function withFailed(peers, failed = []) {
+  const all = new Map(peers.map((p) => [p.name, p]));
+  for (const name of failed) all.set(name, { ...all.get(name), name, hasFailed: true });
+  return [...all.values()];
+}
+
+const repairsOf = (p) => p.repairs === undefined ? ["–", "–", "–"]
+  : [String(p.repairs), `${short(p.entries_in)} / ${short(p.entries_out)}`, `${bytes(p.bytes_in)} / ${bytes(p.bytes_out)}`];
 
 export function showStore({ store, peers, failed_peers }) {
   loaded("store");
@@ -46,7 +57,7 @@ export function showStore({ store, peers, failed_peers }) {
     spreading: `${store.mode}, fanout ${store.fanout}, every ${store.interval_ms} ms${store.eager_copies ? ", and eager copies at once" : ""}`,
     "clock": store.clock_astray ? "too far from the other members': writes are refused" : up === 0 ? "" : `${Math.abs(store.clock_ahead_ms)} ms ${store.clock_ahead_ms > 0 ? "behind" : "ahead of"} the other members`,
   });
-  const shown = peers.filter((p) => isFound(p.name));
+  const shown = withFailed(peers, failed_peers).filter((p) => isFound(p.name));
   const order = ["suspect", "", "alive", "left"], rank = (p) => order.indexOf(agreement(p, store)[0]);
   at("agreement").classList.toggle("many", shown.length > 200);
   patch(at("agreement"), shown.map((p) => {
@@ -58,7 +69,7 @@ export function showStore({ store, peers, failed_peers }) {
   }));
   patch(at("peers"), shown.toSorted((a, b) => rank(a) - rank(b)).slice(0, 1000).map((p) => {
     const [status, text] = agreement(p, store);
-    return make("tr", "", make("td", "name", link(p.name, { member: p.name })), make("td", "", make("span", `status ${status || "none"}`, text)), make("td", "number", String(p.repairs)),
-      make("td", "number", `${short(p.entries_in)} / ${short(p.entries_out)}`), make("td", "number", `${bytes(p.bytes_in)} / ${bytes(p.bytes_out)}`));
+    return make("tr", "", make("td", "name", link(p.name, { member: p.name })), make("td", "", make("span", `status ${status || "none"}`, text)),
+      ...repairsOf(p).map((figure) => make("td", "number", figure)));
   }));
 }

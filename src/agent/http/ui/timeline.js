@@ -6,7 +6,7 @@
 import { isFound, place } from "./address.js";
 import { read } from "./ask.js";
 import { diagnosisOf } from "./diagnosis.js";
-import { agentTime, at, chips, endpoint, inWords, line, link, loaded, make, patch, prose, statusOf, tagsOf, withDates } from "./draw.js";
+import { advice, agentTime, at, chips, endpoint, inWords, line, link, loaded, make, patch, prose, statusOf, tagsOf, withDates } from "./draw.js";
 import { readServices, reasonOf } from "./services.js";
 
 const KEPT = 2000, SHOWN = 500, DIAGNOSED = 3;
@@ -76,7 +76,7 @@ export function showTimeline() {
 export function showDiagnoses(members) {
   for (const m of members.filter((one) => one.status === "failed").toSorted((a, b) => b.since_ms - a.since_ms).slice(0, DIAGNOSED)) {
     const element = everything().findLast(({ event }) => event.event === "member-failed" && event.name === m.name)?.element;
-    if (element) patch(element.querySelector(".diagnosis") ?? element.appendChild(make("div", "diagnosis")), prose(diagnosisOf(m)));
+    if (element) patch(element.querySelector(".diagnosis") ?? element.appendChild(make("div", "diagnosis")), advice(diagnosisOf(m)));
   }
 }
 
