@@ -114,7 +114,7 @@ function drawRace(race, lastRound, now) {
 }
 
 function drawChart({races, lastRound}, now) {
-  const pen = Pen.begin('chart'), {nodes, round} = races[0].run, top = 14, bottom = pen.height - 28;
+  const pen = Pen.begin('chart'), {nodes, round} = races[0].run, top = 34, bottom = pen.height - 28;
   const x = (t) => 78 + (pen.width - 98) * clamp((t - WRITE_AT) / round / lastRound), y = (n) => bottom - (bottom - top) * n / nodes;
 
   for (let k = 0; k <= lastRound; k += Math.ceil(lastRound * 32 / pen.width)) {
@@ -125,6 +125,11 @@ function drawChart({races, lastRound}, now) {
   for (const [words, at] of [['all know', top], ['nobody', bottom - 3], ['round', bottom + 15]]) {
     pen.text(words, [66, at], {size: 12, colour: 'dim', align: 'right'});
   }
+
+  races.forEach(({mode}, i) => {
+    pen.dot([83 + 68 * i, 15], 5, mode);
+    pen.text(mode, [93 + 68 * i, 15], {colour: mode, align: 'left', weight: 700});
+  });
 
   for (const {mode, run, doneAt} of races) {
     const points = run.keys.slice(0, countUntil(run.keys, now)).flatMap(({t}, n) => [[x(t), y(n)], [x(t), y(n + 1)]]);

@@ -4,7 +4,7 @@
 // comparison after the healing.
 import {$, Pen, TAU, clamp, distance, placeButtons, polar, put, range} from './pen.js';
 import {between, endOf, message, rangeOf, underWay} from './run.js';
-import {drawComparison} from './tree.js';
+import {drawComparison, drawRoots} from './tree.js';
 import {count, name, number, seconds} from './words.js';
 
 const NODES = 12, BEGIN = 40, KEYS_WORN = 4;
@@ -105,6 +105,18 @@ function drawSides({run, keys}, worn, comparison, now) {
   put($('wall'), 'textContent', isSplit ? 'Heal the network' : 'Split the network');
 }
 
+// The roots of the two nodes that will compare their trees, or else of one node from each side.
+function drawWaiting(pen, {run, keys}, worn, coming, now) {
+  const pair = coming ? [coming.repair.node, coming.repair.with].sort((a, b) => a - b) : [0, NODES - 1];
+  const differs = keys.some(({since}) => (since[pair[0]] <= now) !== (since[pair[1]] <= now));
+
+  let words = 'The same keys give the same root hash.';
+  if (differs) words = run.faults('partition', now).length > 0 ? 'The roots differ, but the split hides that.' : 'The roots differ until the keys arrive.';
+
+  drawRoots(pen, pair, differs, words, (point, node) => drawHolder(pen, worn, point, 24, node, now));
+  put(pen.canvas, 'ariaLabel', words);
+}
+
 export const split = {
   begin: BEGIN,
   span: 45,
@@ -147,9 +159,10 @@ export const split = {
 
     const pen = Pen.begin('tree');
     if (!comparison) {
-      pen.text('The first comparison after a split appears here.', [pen.width / 2, pen.height / 2], {colour: 'dim', most: pen.width - 24});
+      drawWaiting(pen, story, worn, found, now);
       return;
     }
+    put(pen.canvas, 'ariaLabel', 'Two nodes compare their Merkle trees.');
     drawComparison(pen, comparison, now, (point, node, t) => drawHolder(pen, worn, point, 24, node, t), (point, id) => {
       const key = story.keys.find((other) => other.id === id);
       if (key) drawKey(pen, point, key);

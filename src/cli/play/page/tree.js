@@ -60,6 +60,28 @@ function drawMoves(pen, sent, pair, [left, right], now, drawKey) {
   });
 }
 
+// Before a comparison: two nodes with their trees, of which only the roots are known to differ or not.
+export function drawRoots(pen, pair, differs, words, drawNode) {
+  const middle = pen.width / 2, reach = Math.min(170, middle / 2), y = pen.height / 2, cell = reach * 1.7 / CHILDREN;
+  const colour = differs ? 'bad' : 'good';
+
+  pair.forEach((node, side) => {
+    const x = middle + (side === 0 ? -reach : reach);
+    for (const k of range(CHILDREN)) {
+      const child = [x + (k - 7.5) * cell, y + 70];
+      pen.line([[x, y], [child[0], child[1] - 13]], 'faint', 1);
+      drawHash(pen, child, cell * 0.88);
+    }
+    pen.line([[x, y - 100], [x, y]], 'grey', 2);
+    pen.box([x, y - 14], 92, 28, colour);
+    pen.text('root hash', [x, y - 13], {colour: 'paper', weight: 700});
+    drawNode([x, y - 100], node);
+  });
+
+  pen.text(differs ? '≠' : '=', [middle, y - 13], {size: 32, colour, weight: 700});
+  pen.text(words, [middle, y + 120], {colour: 'dim', most: pen.width - 24});
+}
+
 // drawNode(point, node, t) draws a node with the keys that it had at time t, and drawKey(point, key) one key.
 export function drawComparison(pen, {repair, packets, keyCount}, now, drawNode, drawKey) {
   const sent = packets.filter((p) => p.t <= now), pair = [repair.node, repair.with].sort((a, b) => a - b);
