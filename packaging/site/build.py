@@ -7,6 +7,7 @@ README.md is the first page. BUILD is the folder for the playground's objects. A
 from __future__ import annotations
 
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -23,6 +24,18 @@ from pages import CONTENTS, Pages
 ROOT = HERE.parents[1]
 HOME = Path("README.md")
 BUTTONS = f"[Try it in your browser](play.html){{.md-button .md-button--primary}} [Read the manual]({CONTENTS}){{.md-button}}"
+THEORY = Path("doc/gossip.md")
+SCENES = {"Why gossip": "why", "Push, pull": "rumour", "Convergence": "why", "SWIM": "failure", "Anti-entropy": "split"}
+
+
+def with_scenes(text: str) -> str:
+    """Links each mechanism to its scene. Only the site has the playground beside the manual."""
+    for heading, scene in SCENES.items():
+        link = f"[Watch it in the playground](../play.html?{scene}){{.md-button}}"
+        text, count = re.subn(rf"^## {heading}.*", rf"\g<0>\n\n{link}", text, flags=re.MULTILINE)
+        if count == 0:
+            sys.exit(f"package: no heading of {THEORY} begins with '{heading}'; correct SCENES in packaging/site/build.py")
+    return text
 
 
 def collect(root: Path) -> Pages:
@@ -32,6 +45,8 @@ def collect(root: Path) -> Pages:
 
     title, introduction, rest = pages.texts[HOME].split("\n\n", 2)
     pages.texts[HOME] = "\n\n".join((title, introduction, BUTTONS, rest))
+    if THEORY in pages.texts:
+        pages.texts[THEORY] = with_scenes(pages.texts[THEORY])
     return pages
 
 
