@@ -36,12 +36,19 @@ static json_t *ask_for_json(struct client *client, const char *command, const st
     return json;
 }
 
+/* The analysis is costly in a large cluster, and the agent reads no answers meanwhile. A brief look skips it until the round is over. */
+static json_t *look_at_round(struct client *client, bool is_fresh, bool is_brief)
+{
+    return ask_for_json(client, "problems",
+                        FIELDS(field_bool("Fresh", is_fresh), field_bool("Notes", true), field_bool("Brief", is_brief)));
+}
+
 static json_t *ask_for_problems(struct client *client)
 {
-    uint64_t began_at = clock_now_us();
-    json_t *answer = ask_for_json(client, "problems", FIELDS(field_bool("Fresh", true), field_bool("Notes", true)));
+    uint64_t began_at = clock_now_us(), ms = 0;
+    json_t *answer = look_at_round(client, true, true);
 
-    for (uint64_t ms = 0; json_is_true(json_object_get(answer, "asking")) && ms < WAIT_MS; ms = (clock_now_us() - began_at) / 1000) {
+    while (json_is_true(json_object_get(answer, "asking")) && ms < WAIT_MS) {
         const json_t *silent = json_object_get(answer, "silent");
         if (ms > CLIENT_PATIENCE_MS + LOOK_EVERY_MS) {
             client_say_waiting(client, json_array_size(silent) == 1 ? PROBLEM_FIELD(json_array_get(silent, 0), "name") : "other members");
@@ -49,7 +56,10 @@ static json_t *ask_for_problems(struct client *client)
 
         json_decref(answer);
         (void)poll(NULL, 0, LOOK_EVERY_MS);
-        answer = ask_for_json(client, "problems", FIELDS(field_bool("Fresh", false), field_bool("Notes", true)));
+
+        ms = (clock_now_us() - began_at) / 1000;
+        bool needs_name = ms > CLIENT_PATIENCE_MS + LOOK_EVERY_MS && !client->has_waited;
+        answer = look_at_round(client, false, !needs_name && ms < WAIT_MS);
     }
     return answer;
 }

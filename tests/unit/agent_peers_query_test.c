@@ -3,6 +3,7 @@
  * The life of the agent's own queries: members may send any kind of answer, and the agent may stop before they have answered.
  */
 #include "../agent/small_world.h"
+#include "agent/peers/documents.h"
 #include "agent/peers/query.h"
 #include "agent/peers/survey.h"
 #include "agent/base/fields.h"
@@ -111,6 +112,76 @@ static void a_reader_does_not_wait_for_the_round_of_the_next(void **state)
     expect_output("\"asking\":true");
 }
 
+static void a_brief_look_tells_only_that_the_round_goes_on(void **state)
+{
+    (void)state;
+    send_request("problems", FIELDS(field_bool("Fresh", true), field_bool("Brief", true)));
+    expect_output("{\"asking\":true}");
+
+    small_world_pass(&world, 10000);
+    send_request("problems", FIELDS(field_bool("Brief", true)));
+    expect_output("\"incidents\":");
+}
+
+static void a_fetch_asks_for_no_more_pages_once_its_client_has_gone(void **state)
+{
+    static const uint8_t one_of_nine[] = {0x93, DOCUMENT_VERSION, 9, 0xa1, 'x'};
+    struct hearsay_event page = {.type = HEARSAY_QUERY_RESPONSE, .from = "n2", .payload = {one_of_nine, sizeof one_of_nine}};
+    (void)state;
+    send_request("documents", FIELDS(field_str("Name", "log")));
+
+    page.ticket = agent->queries->ticket;
+    agent_hear(agent, &page);
+    assert_non_null(agent->queries);
+
+    op_cancel_all(agent, session);
+    page.ticket = agent->queries->ticket;
+    agent_hear(agent, &page);
+    assert_null(agent->queries);
+}
+
+static unsigned drafts_written;
+
+static void write_filler(void *bytes, struct text *out)
+{
+    memset(text_extend(out, *(size_t *)bytes), 'x', *(size_t *)bytes);
+    drafts_written++;
+}
+
+/* Returns true if the agent still had this asker's draft. */
+static bool ask_for_first_page(unsigned stamp)
+{
+    const uint8_t question[] = {0x94, DOCUMENT_VERSION, 0xa1, 'f', 0xcd, (uint8_t)(stamp >> 8), (uint8_t)stamp, 0};
+    struct hearsay_event query = {.type = HEARSAY_QUERY, .name = DOCUMENT_QUERY, .payload = {question, sizeof question}};
+    unsigned before = drafts_written;
+
+    assert_true(documents_answer(agent, &query));
+    return drafts_written == before;
+}
+
+static void expect_room_for_drafts(unsigned count, size_t bytes)
+{
+    documents_offer(agent, "f", write_filler, &bytes);
+    for (unsigned stamp = 0; stamp <= count; stamp++) {
+        assert_false(ask_for_first_page(stamp));
+    }
+
+    assert_true(ask_for_first_page(1));
+    assert_false(ask_for_first_page(0));
+}
+
+static void drafts_are_limited_in_number(void **state)
+{
+    (void)state;
+    expect_room_for_drafts(1024, 2000);
+}
+
+static void drafts_are_limited_in_size(void **state)
+{
+    (void)state;
+    expect_room_for_drafts(16, DOCUMENT_BYTES_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -118,6 +189,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(only_its_end_ends_a_fetch, start, tear_down),
         cmocka_unit_test_setup_teardown(an_agent_that_stops_ends_its_queries_at_once, start, tear_down),
         cmocka_unit_test_setup_teardown(a_reader_does_not_wait_for_the_round_of_the_next, start, tear_down),
+        cmocka_unit_test_setup_teardown(a_brief_look_tells_only_that_the_round_goes_on, start, tear_down),
+        cmocka_unit_test_setup_teardown(a_fetch_asks_for_no_more_pages_once_its_client_has_gone, start, tear_down),
+        cmocka_unit_test_setup_teardown(drafts_are_limited_in_number, start, tear_down),
+        cmocka_unit_test_setup_teardown(drafts_are_limited_in_size, start, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,9 @@
  *
  * The side that fetches documents: see documents.h. It asks for the next page as soon as all have answered. It repeats a question that some
  * have not answered, and then goes on without them.
+ *
+ * Two rules keep a large cluster from overflowing our socket: members spread their answers over time, and the fetches of clients take
+ * turns.
  */
 #include "agent/peers/documents.h"
 #include "agent/peers/vitals.h"
@@ -11,13 +14,16 @@
 #define PAGE_TRIES 3
 #define PAGES_MAX 4096
 #define NAMES_MAX 128
-#define FETCH_BYTES_MAX ((size_t)64 << 20) /* of all members and all fetches together */
+#define FETCH_BYTES_MAX ((size_t)64 << 20) /* of the fetches of all clients together, and likewise of the agent's own */
+#define FEW_ANSWERS 64                     /* so many may come at once */
+#define ANSWERS_PER_MS 10
 
 struct source {
     char *name; /* first */
     struct text content;
-    uint32_t page; /* that it owes */
-    bool is_over;
+    size_t reserved; /* its share of the fetch's bytes */
+    uint32_t page;   /* that it owes */
+    bool is_over, has_acked;
 };
 
 struct fetch {
@@ -27,8 +33,11 @@ struct fetch {
     uint32_t page, tries;
     struct source *sources; /* by name */
     size_t count, owing, bytes;
+    bool has_new_page;    /* since the last question */
+    bool is_queued;       /* its next question waits for its turn */
     document_reader done; /* or each */
     documents_reader each;
+    bool (*is_wanted)(const void *user); /* NULL if the agent fetches for itself */
     void *user;
 };
 
@@ -69,33 +78,68 @@ static bool owes_page(const struct fetch *f, const struct source *s)
     return !s->is_over && s->page == f->page;
 }
 
+/* NULL for other queries. */
+static struct fetch *fetch_of(struct query *query)
+{
+    return query->free == abandon_fetch ? (struct fetch *)query : NULL;
+}
+
+enum program { PROGRAM_HEARSAY, PROGRAM_OTHER, PROGRAM_UNKNOWN };
+
+/* We learn abilities from probes, which take minutes to reach all of a large cluster. An answer to a probe also leaves a coordinate. Before
+ * that, Serf shows itself by acknowledging the question without an answer. */
+static enum program program_of(const struct agent *agent, const struct source *s)
+{
+    struct hearsay_member m;
+    struct hearsay_coordinate c;
+    if (s->page > 0 || (hearsay_find_member(agent->node, s->name, &m) && m.abilities != 0)) {
+        return PROGRAM_HEARSAY;
+    }
+    return s->has_acked || hearsay_get_coordinate(agent->node, s->name, &c) ? PROGRAM_OTHER : PROGRAM_UNKNOWN;
+}
+
+static uint64_t span_ms_for(size_t answers)
+{
+    uint64_t ms = answers <= FEW_ANSWERS ? 0 : answers / ANSWERS_PER_MS;
+    return ms < DOCUMENT_SPAN_MS_MAX ? ms : DOCUMENT_SPAN_MS_MAX;
+}
+
 /* Asks the members that owe the page by name if the names fit, since a Serf agent logs each query that is for it. */
 static void ask_for_page(struct agent *agent, struct fetch *f)
 {
     const char *names[NAMES_MAX];
     size_t name_bytes = 0;
+    bool wants_acks = false;
+    if (f->is_wanted != NULL && !f->is_wanted(f->user)) {
+        end_fetch(f, "the client has gone");
+        return;
+    }
 
     f->owing = 0;
+    f->has_new_page = false;
     for (size_t i = 0; i < f->count; i++) {
         if (owes_page(f, &f->sources[i])) {
             names[f->owing++ % NAMES_MAX] = f->sources[i].name;
             name_bytes += strlen(f->sources[i].name) + 3;
+            wants_acks = wants_acks || program_of(agent, &f->sources[i]) == PROGRAM_UNKNOWN;
         }
     }
+    bool do_names_fit = f->owing <= NAMES_MAX && name_bytes <= agent->query_bytes_max / 2;
 
     uint8_t payload[DOCUMENT_NAME_MAX + 32];
     struct writer w = writer_of(payload, sizeof payload);
-    msgpack_put_array(&w, 4);
+    msgpack_put_array(&w, 5);
     msgpack_put_uint(&w, DOCUMENT_VERSION);
     msgpack_put_text(&w, f->name);
     msgpack_put_uint(&w, f->stamp);
     msgpack_put_uint(&w, f->page);
+    msgpack_put_uint(&w, span_ms_for(do_names_fit ? f->owing : poll_population(agent)));
 
-    bool do_names_fit = f->owing <= NAMES_MAX && name_bytes <= agent->query_bytes_max / 2;
     struct hearsay_question question = {.name = DOCUMENT_QUERY,
                                         .payload = writer_bytes(&w),
                                         .nodes = names,
                                         .node_count = do_names_fit ? f->owing : 0,
+                                        .wants_acks = wants_acks,
                                         .timeout_us = PAGE_WAIT_US * (uint64_t)(f->tries + 1 == PAGE_TRIES ? 2 : 1)};
 
     hearsay_err err = f->owing == 0 ? HEARSAY_OK : hearsay_uv_query(agent->uv, &question, &f->query.ticket);
@@ -108,18 +152,84 @@ static void ask_for_page(struct agent *agent, struct fetch *f)
     agent_flush(agent);
 }
 
-static size_t bytes_of_all_fetches(const struct agent *agent)
+/* A fetch that waits only for a few silent members does not hold up the next one. */
+static void ask_next_in_queue(void *part)
 {
-    size_t bytes = 0;
-    for (const struct query *q = agent->queries; q != NULL; q = q->next) {
-        bytes += q->free == abandon_fetch ? ((const struct fetch *)q)->bytes : 0;
+    struct agent *agent = part;
+    struct fetch *oldest = NULL;
+    size_t awaited = 0;
+    for (struct query *q = agent->queries; q != NULL; q = q->next) {
+        struct fetch *f = fetch_of(q);
+        if (f != NULL && f->is_queued) {
+            oldest = f;
+        } else if (f != NULL && f->tries == 0) {
+            awaited += f->owing;
+        }
     }
-    return bytes;
+
+    if (oldest != NULL && awaited <= FEW_ANSWERS) {
+        agent_later(agent, 0, ask_next_in_queue, agent);
+        oldest->is_queued = false;
+        query_drop(agent, &oldest->query);
+        ask_for_page(agent, oldest);
+    }
+}
+
+static void ask_in_turn(struct agent *agent, struct fetch *f)
+{
+    if (f->is_wanted == NULL || f->count <= FEW_ANSWERS) {
+        ask_for_page(agent, f);
+        return;
+    }
+
+    f->is_queued = true;
+    f->query.ticket = 0;
+    query_add(agent, &f->query);
+    agent_later(agent, 0, ask_next_in_queue, agent);
+}
+
+/* Clients have a limit of their own, so that `debug` cannot make members look silent in `status`. */
+static bool has_room(const struct agent *agent, const struct fetch *f, size_t bytes)
+{
+    for (struct query *q = agent->queries; q != NULL; q = q->next) {
+        const struct fetch *other = fetch_of(q);
+        if (other != NULL && (other->is_wanted == NULL) == (f->is_wanted == NULL)) {
+            bytes += other->bytes;
+        }
+    }
+    return bytes <= FETCH_BYTES_MAX;
+}
+
+/* The first page reserves room for all. At the limit, some documents thus arrive whole, instead of a useless part of each. */
+static bool reserve(const struct agent *agent, struct fetch *f, struct source *s, size_t pages, size_t page_bytes)
+{
+    size_t needed = s->page == 0 ? pages * page_bytes : s->content.size + page_bytes;
+    size_t more = needed > s->reserved ? (needed < DOCUMENT_BYTES_MAX ? needed : DOCUMENT_BYTES_MAX) - s->reserved : 0;
+    if (more > 0 && !has_room(agent, f, more)) {
+        return false;
+    }
+
+    s->reserved += more;
+    f->bytes += more;
+    return true;
+}
+
+static struct source *find_source(const struct fetch *f, const char *name)
+{
+    return bsearch(&name, f->sources, f->count, sizeof *f->sources, lists_compare_names);
+}
+
+static void take_ack(struct fetch *f, const char *from)
+{
+    struct source *s = find_source(f, from);
+    if (s != NULL) {
+        s->has_acked = true;
+    }
 }
 
 static void take_page(const struct agent *agent, struct fetch *f, const char *from, struct hearsay_bytes answer)
 {
-    struct source *s = bsearch(&from, f->sources, f->count, sizeof *s, lists_compare_names);
+    struct source *s = find_source(f, from);
     if (s == NULL || !owes_page(f, s)) {
         return;
     }
@@ -129,14 +239,16 @@ static void take_page(const struct agent *agent, struct fetch *f, const char *fr
     uint64_t pages = msgpack_get_uint(&r, PAGES_MAX);
     struct hearsay_bytes bytes = msgpack_get_raw(&r);
     f->owing--;
-    f->bytes += bytes.size;
+    f->has_new_page = true;
 
     if (!is_known || r.is_bad) {
         end_source(f, s, "its answer cannot be read");
     } else if (pages == 0) {
         end_source(f, s, "it has no such document");
-    } else if (s->content.size + bytes.size > DOCUMENT_BYTES_MAX || bytes_of_all_fetches(agent) > FETCH_BYTES_MAX) {
-        end_source(f, s, "documents are limited to 1 MiB each and 64 MiB together");
+    } else if (s->content.size + bytes.size > DOCUMENT_BYTES_MAX) {
+        end_source(f, s, "documents are limited to 1 MiB each");
+    } else if (!reserve(agent, f, s, (size_t)pages, bytes.size)) {
+        end_source(f, s, DOCUMENTS_FULL);
     } else {
         text_put(&s->content, bytes.data, bytes.size);
         s->page++;
@@ -146,18 +258,21 @@ static void take_page(const struct agent *agent, struct fetch *f, const char *fr
     }
 }
 
-/* A member that never showed abilities is most likely a Serf agent, and is not asked again. */
+/* Serf agents are not asked again. The last try is repeated for as long as it brings pages, since the rest may have been lost too. */
 static void give_up_on_silent(struct agent *agent, struct fetch *f)
 {
     struct hearsay_member m;
-    f->tries++;
+    if (f->tries + 1 < PAGE_TRIES || !f->has_new_page) {
+        f->tries++;
+    }
+
     for (struct source *s = f->sources; s < f->sources + f->count; s++) {
         if (!owes_page(f, s)) {
             continue;
         }
 
         bool is_hopeless = f->tries == PAGE_TRIES || !hearsay_find_member(agent->node, s->name, &m) || !poll_is_living(&m) ||
-                           (m.abilities == 0 && f->page == 0);
+                           program_of(agent, s) == PROGRAM_OTHER;
         if (is_hopeless) {
             f->owing--;
             end_source(f, s, "it does not answer");
@@ -170,8 +285,14 @@ static void hear_page(struct agent *agent, struct query *query, const struct hea
     struct fetch *f = (struct fetch *)query;
     if (event->type == HEARSAY_QUERY_RESPONSE) {
         take_page(agent, f, event->from, event->payload);
+    } else if (event->type == HEARSAY_QUERY_ACK) {
+        take_ack(f, event->from);
     } else if (event->type == HEARSAY_QUERY_DONE) {
         give_up_on_silent(agent, f);
+    }
+
+    if (f->owing <= FEW_ANSWERS || event->type == HEARSAY_QUERY_DONE) {
+        agent_later(agent, 0, ask_next_in_queue, agent);
     }
 
     if (f->owing == 0) {
@@ -181,7 +302,7 @@ static void hear_page(struct agent *agent, struct query *query, const struct hea
 
     if (f->owing == 0 || event->type == HEARSAY_QUERY_DONE) {
         query_drop(agent, query);
-        ask_for_page(agent, f);
+        ask_in_turn(agent, f);
     }
 }
 
@@ -198,12 +319,12 @@ static struct fetch *new_fetch(struct agent *agent, const char *name, size_t mos
 
 static void start_fetch(struct agent *agent, struct fetch *f)
 {
-    if (bytes_of_all_fetches(agent) > FETCH_BYTES_MAX) {
-        end_fetch(f, "this agent is fetching 64 MiB of documents already; try again later");
+    if (!has_room(agent, f, 1)) {
+        end_fetch(f, DOCUMENTS_FULL);
         return;
     }
     qsort(f->sources, f->count, sizeof *f->sources, lists_compare_names);
-    ask_for_page(agent, f);
+    ask_in_turn(agent, f);
 }
 
 void documents_fetch(struct agent *agent, const char *member, const char *name, document_reader done, void *user)
@@ -219,17 +340,29 @@ void documents_fetch(struct agent *agent, const char *member, const char *name, 
     start_fetch(agent, f);
 }
 
-void documents_fetch_all(struct agent *agent, const char *name, documents_reader each, void *user)
+static bool is_ordered(const struct words *members, const char *name)
 {
-    struct fetch *f = new_fetch(agent, name, poll_population(agent), user);
+    return members->count == 0 || bsearch(&name, members->at, members->count, sizeof *members->at, lists_compare_names) != NULL;
+}
+
+void documents_fetch_for_client(struct agent *agent, struct documents_order order, documents_reader each, void *user)
+{
+    struct fetch *f = new_fetch(agent, order.name, poll_population(agent), user);
     struct hearsay_member m;
     f->each = each;
+    f->is_wanted = order.is_wanted;
+
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &m);) {
-        if (!m.is_self && poll_is_living(&m) && !vitals_is_stranger(agent, &m)) {
+        if (!m.is_self && poll_is_living(&m) && !vitals_is_stranger(agent, &m) && is_ordered(order.members, m.name)) {
             f->sources[f->count++].name = must(strdup(m.name));
         }
     }
     start_fetch(agent, f);
+}
+
+void documents_fetch_all(struct agent *agent, const char *name, documents_reader each, void *user)
+{
+    documents_fetch_for_client(agent, (struct documents_order){name, &(struct words){0}, NULL}, each, user);
 }
 
 size_t documents_visit_awaited(struct agent *agent, documents_reader each, void (*visit)(struct agent *agent, const char *member))

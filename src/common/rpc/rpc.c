@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define OBJECT_MAX (64u << 20)
+#define OBJECT_MAX (80u << 20) /* 64 MiB of other members' documents, their names, and the agent's own */
 #define CORK_BYTES ((size_t)64 << 10)
 
 void rpc_close(struct rpc *r)
