@@ -1,0 +1,181 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# Rehearses an operator's work on many real agents: a cold start, each command that asks all members, a key rotation, a rolling restart,
+# and the loss of a tenth. It fails if a command misses a healthy member. Times are on the agents' clock; see fleet/shared_clock.h.
+# rehearsal.py PROGRAM fleet [SIZE] [--store] [--restart-all] [FLAGS]. It needs a network namespace and nftables.
+import argparse
+import json
+import os
+import re
+import subprocess
+import sys
+import tarfile
+import tempfile
+from contextlib import closing
+from pathlib import Path
+from typing import Any, Callable
+
+from fleet.cluster import Cluster, name_of, new_key
+from harness import enter_own_network
+from rows import FLAGS, IS_QUICK, PROGRAM, missed, row
+
+OWN_FILES = ("problems.json", "status.json", "services.json", "settings.json", "metrics.txt", "log.txt")
+WIDE_FILES = ("members.json", "store.json", "timeline.jsonl")
+IDLE_S = 10 if IS_QUICK else 40  # each agent dials its neighbour once in 40 s
+TWO_SCREENS = 48  # lines
+
+
+def parse_flags() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="./dev bench fleet")
+    parser.add_argument("size", type=int, nargs="?", default=30, help="the number of agents (default 30)")
+    parser.add_argument("--store", action="store_true", help="with the store, and three services on each agent")
+    parser.add_argument("--restart-all", action="store_true", help="restart all agents in turn, not just ten")
+    parser.add_argument("--quick", action="store_true", help="measure the idle cost sooner and for less time")
+    parser.add_argument("--format", choices=("table", "json"))
+
+    flags = parser.parse_args(FLAGS.split())
+    if not 20 <= flags.size <= 5000:
+        parser.error(f"the size must be between 20 and 5000, not {flags.size}")
+    return flags
+
+
+def simulate(cluster: Cluster, faults: list[dict[str, Any]], seconds: int) -> Any:
+    Path("scenario.json").write_text(json.dumps({"faults": faults}))
+    Path("settings.json").write_text(json.dumps(cluster.settings))
+
+    command = f"sim cluster --warm --nodes {len(cluster.agents)} --duration {seconds} --scenario scenario.json --config-file settings.json"
+    return json.loads(subprocess.check_output([cluster.program, *command.split(), "--format", "json"]))
+
+
+def check(cluster: Cluster, command: str, count_heard: Callable[[str], int], limit_s: float | None = None) -> None:
+    """Runs a command. count_heard gets its output, and returns the number of healthy members that it covers."""
+    began, sent, dropped = cluster.now(), cluster.sent_bytes(), cluster.dropped_datagrams()
+    done = cluster.run(command)
+    row(f"  {command.split(' --')[0]}", "s", cluster.now() - began, limit=limit_s)
+    row("    sent by each agent meanwhile", "kB", (cluster.sent_bytes() - sent) / len(cluster.agents) / 1000)
+    row("    dropped by full sockets", "datagrams", cluster.dropped_datagrams() - dropped)
+
+    lacking = len(cluster.agents) - (count_heard(done.stdout + done.stderr) if done.stdout else 0)
+    row("    healthy members that it misses", "", lacking, limit=0)
+    if lacking > 0:
+        print(done.stderr[-1000:], end="", file=sys.stderr)
+
+
+def json_in(output: str) -> Any:
+    return json.JSONDecoder().raw_decode(output)[0]
+
+
+def number_in(pattern: str) -> Callable[[str], int]:
+    return lambda output: int(match[1]) if (match := re.search(pattern, output)) else 0
+
+
+def ask_everybody(cluster: Cluster, subject: int) -> None:
+    def heard_by_status(output: str) -> int:
+        status = json_in(output)
+        return 0 if status["asking"] else int(status["members"]["alive"]) - len(status["silent"])
+
+    cluster.run("event deploy v2").check_returncode()
+    cluster.let_pass(2)
+
+    check(cluster, "status --format json", heard_by_status)
+    check(cluster, "reachability --verbose", lambda output: output.count("Ack from"))
+    check(cluster, f"why {name_of(subject)} --format json", lambda output: len(json_in(output)["observers"]))
+    check(cluster, "spread deploy --format json", lambda output: int(json_in(output)["answered"]))
+    check(cluster, "keys list", number_in(r"\[(\d+)/\d+\]"))
+
+
+def start_all(cluster: Cluster, size: int) -> None:
+    began = cluster.now()
+    for number in range(1, size + 1):
+        cluster.start(number)
+        cluster.let_pass(0.02)
+
+    cluster.settle()
+    row(f"{size} agents start, 50 a second, and agree", "s", cluster.now() - began)
+    row("  the receive buffer of each", "KiB", cluster.receive_buffer_bytes() / 1024, limit=208)
+
+
+def measure_idle_cost(cluster: Cluster) -> None:
+    size = len(cluster.agents)
+    first, *_, last = simulate(cluster, [], 56)["samples"][16:]
+    predicted = (last["wire_bytes"] - first["wire_bytes"]) / (last["at_s"] - first["at_s"]) / size
+
+    cluster.let_pass(5 if IS_QUICK else 15 + size / 15)  # the news of the joins ebbs away
+    began, sent, cpu_s = cluster.now(), cluster.sent_bytes(), cluster.cpu_seconds()
+    cluster.let_pass(IDLE_S)
+    agent_seconds = size * (cluster.now() - began)
+
+    row("  an idle agent sends", "B/s", (cluster.sent_bytes() - sent) / agent_seconds, "simulator", predicted)
+    row("  its CPU time", "ms/s", 1000 * (cluster.cpu_seconds() - cpu_s) / agent_seconds)
+    row("  its private memory", "MB", cluster.private_bytes() / size / 1e6)
+
+
+def rotate_key(cluster: Cluster) -> None:
+    key = new_key()
+    Path("new.key").write_text(key)
+    check(cluster, "keys rotate @new.key", number_in(r"Rotated: (\d+) members"), limit_s=60)
+
+    if key in cluster.run("keys list").stdout:  # the rotation may have stopped early
+        cluster.settings["encrypt_key"] = key
+
+
+def restart_in_turn(cluster: Cluster, count: int) -> None:
+    began = cluster.now()
+    for number in range(1, count + 1):
+        cluster.restart(number)
+        cluster.let_pass(0.4)
+
+    cluster.settle()
+    row(f"{count} agents restart in turn, and all agree", "s", cluster.now() - began)
+
+
+def crash(cluster: Cluster, what: str, numbers: list[int]) -> None:
+    began = cluster.now()
+    cluster.crash(numbers)
+    cluster.settle()
+    row(f"{what} crashes, and all agree", "s", cluster.now() - began)
+    cluster.let_pass(5)
+
+
+def collect_archive(cluster: Cluster) -> None:
+    def count_complete(output: str) -> int:
+        wanted = [*OWN_FILES, *(file for file in WIDE_FILES if f"{file}: only this agent's" not in output)]
+        row("    files of each member", "", len(wanted))
+
+        with tarfile.open("all.tar.gz") as archive:
+            paths = set(archive.getnames())
+        return sum(all(f"hearsay-debug/members/{name_of(number)}/{file}" in paths for file in wanted) for number in cluster.agents)
+
+    check(cluster, "debug all.tar.gz", count_complete)
+
+
+def rehearse(cluster: Cluster, size: int, restarts: int) -> None:
+    start_all(cluster, size)
+    measure_idle_cost(cluster)
+    ask_everybody(cluster, 15)
+    rotate_key(cluster)
+
+    crash(cluster, "one agent", [size])
+    row("  `why` explains it in", "lines", cluster.run(f"why {name_of(size)}").stdout.count("\n"), limit=TWO_SCREENS)
+    cluster.start(size)
+
+    restart_in_turn(cluster, restarts)
+    crash(cluster, "a tenth", list(range(10, size + 1, 10)))
+    ask_everybody(cluster, 20)
+    collect_archive(cluster)
+
+
+def main() -> None:
+    flags, program = parse_flags(), Path(PROGRAM).resolve()
+    enter_own_network()
+    os.umask(0o077)
+
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as work:  # the clock would not wait for a disk
+        os.chdir(work)
+        with closing(Cluster(program, flags.size, flags.store)) as cluster:
+            rehearse(cluster, flags.size, flags.size if flags.restart_all else 10)
+    sys.exit(len(missed) > 0)
+
+
+main()
