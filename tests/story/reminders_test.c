@@ -25,7 +25,9 @@ static void diagnose(void *context, struct host *host, const struct hearsay_even
     size_t size = sizeof bytes;
     struct diagnosis d = {.node = host->node, .name = host->name, .now = host_now(host)};
     if (diagnosis_answer(&d, event, bytes, &size)) {
-        (void)!hearsay_respond(host->node, d.now, event->query, bytes, size);
+        if (size > 0) {
+            (void)!hearsay_respond(host->node, d.now, event->query, bytes, size);
+        }
         return;
     }
 
@@ -104,6 +106,17 @@ STORY(internal_queries_get_more_replies_than_one_burst_of_reminders_brings)
     expect(c, answers == 600, "all 600 answers arrive, not %u", answers);
 }
 
+static void ask_about_spread(struct story *c)
+{
+    struct hearsay_hearing hearing;
+    uint8_t bytes[64];
+    expect(c, hearing_find(host_of(c, n1)->node, hearsay_string("deploy"), 0, &hearing), "n1 remembers its event");
+    struct hearing_question question = hearing_of(&hearing);
+    ask_with(c, n1,
+             (struct hearsay_question){
+                 .name = HEARING_QUERY, .wants_acks = true, .payload = {bytes, hearing_put_question(&question, bytes, sizeof bytes)}});
+}
+
 STORY(a_repeated_answer_has_true_ages)
 {
     start_agents(c, 5);
@@ -112,15 +125,35 @@ STORY(a_repeated_answer_has_true_ages)
     send_event(c, n1, "deploy", "");
     advance(c, seconds(2));
 
-    struct hearsay_hearing hearing;
-    uint8_t bytes[64];
-    expect(c, hearing_find(host_of(c, n1)->node, hearsay_string("deploy"), 0, &hearing), "n1 remembers its event");
-    struct hearing_question question = hearing_of(&hearing);
-    ask_with(c, n1,
-             (struct hearsay_question){.name = HEARING_QUERY, .payload = {bytes, hearing_put_question(&question, bytes, sizeof bytes)}});
-
+    ask_about_spread(c);
     expect(c, lose_first_replies(c).answers == 5, "all answer");
     expect(c, last_heard_at - sent_at < ms(100), "the last answer shows that the event came at once");
+}
+
+/* `why` and `spread` stop waiting for a member that has only acknowledged. */
+STORY(the_diagnosis_gets_no_acknowledgement_without_its_answer)
+{
+    start_agents(c, 40);
+    send_event(c, n1, "deploy", "");
+    advance(c, seconds(2));
+
+    lose(c, 0.2);
+    ask_about_spread(c);
+
+    for (unsigned i = 0; i < 20; i++) {
+        advance(c, ms(200));
+        unsigned acks = times_told(c, n1, HEARSAY_QUERY_ACK, nobody), answers = times_told(c, n1, HEARSAY_QUERY_RESPONSE, nobody);
+        expect(c, answers > 0 && acks == answers, "%u have acknowledged, but %u have answered", acks, answers);
+    }
+}
+
+STORY(a_node_without_an_answer_still_acknowledges_the_diagnosis)
+{
+    start_agents(c, 5);
+    ask_with(c, n1, (struct hearsay_question){.name = DOCUMENT_QUERY, .payload = hearsay_string("unreadable"), .wants_acks = true});
+
+    advance(c, seconds(10));
+    expect(c, last_end(c, n1).acks == 5 && last_end(c, n1).answers == 0, "all acknowledge it, not %u", last_end(c, n1).acks);
 }
 
 int main(int argc, char **argv)

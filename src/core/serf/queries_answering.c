@@ -29,7 +29,7 @@ struct kept_query {
     struct hearsay_address address;
     uint32_t id;
     uint8_t relay_factor;
-    bool is_sent, is_numbered;
+    bool is_sent, is_numbered, is_acked_by_answer;
     const char *fresh_name; /* its name, if each reminder gets a fresh answer; or NULL */
     uint8_t *copy;          /* for reminders: our answer, or with fresh_name the payload of the question; or NULL */
     uint32_t copy_size;
@@ -126,6 +126,13 @@ static const char *fresh_name_of(struct hearsay_bytes name)
     return NULL;
 }
 
+bool queries_is_acked_by_answer(const struct turn *turn, const struct serf_query *query)
+{
+    bool is_diagnosis = msgpack_is(query->name, RECALL_QUERY) || msgpack_is(query->name, HEARING_QUERY) ||
+                        msgpack_is(query->name, DOCUMENT_QUERY) || (turn->options->items && msgpack_is(query->name, ITEM_QUERY));
+    return is_diagnosis && query->is_numbered;
+}
+
 uint64_t queries_keep(struct queries *q, struct turn *turn, const struct serf_query *query)
 {
     forget_old(q, turn);
@@ -153,6 +160,7 @@ uint64_t queries_keep(struct queries *q, struct turn *turn, const struct serf_qu
     kept->asker_bucket = (uint16_t)(bytes_hash(query->source_node, 0) % ASKER_BUCKETS);
     bytes_copy(kept->name, query->source_node.data, query->source_node.size);
 
+    kept->is_acked_by_answer = queries_is_acked_by_answer(turn, query);
     kept->fresh_name = fresh_name_of(query->name);
     if (kept->fresh_name != NULL && query->payload.size <= HEARSAY_EVENT_HARD_MAX) {
         keep_copy(kept, turn, query->payload);
@@ -205,7 +213,7 @@ uint64_t queries_on_reminder(struct queries *q, const struct membership *b, stru
     }
 
     *query = query_of(kept);
-    if (reminder->lacks_ack) {
+    if (reminder->lacks_ack && !(kept->is_acked_by_answer && kept->is_sent)) {
         (void)queries_answer(q, b, turn, query, SERF_QUERY_ACK, bytes_of(NULL, 0));
     }
     if (!reminder->lacks_answer || !kept->is_sent || kept->copy == NULL) {

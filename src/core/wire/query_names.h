@@ -10,5 +10,6 @@
 #define DOCUMENT_QUERY "hearsay-document"
 #define RECALL_QUERY "hearsay-why" /* its payload is the name of the member */
 #define HEARING_QUERY "hearsay-spread"
+#define ITEM_QUERY "hearsay-item" /* HEARSAY_ITEM_QUERY of items_uv.h */
 
 #endif
