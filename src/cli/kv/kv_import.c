@@ -4,7 +4,6 @@
  */
 #include "cli/kv/lines.h"
 #include "cli/kv/puts.h"
-#include "common/input/document.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -21,44 +20,12 @@ struct import {
     char wrong[1024];
 };
 
-/* The first and the last line of a backup are about the others. */
-static bool is_frame(const struct import *im, const json_t *object)
-{
-    return im->is_backup && json_is_object(object) && json_object_get(object, "value") == NULL;
-}
-
-/* NULL, or what is wrong. */
-static const char *read_line(struct line *line, json_t *object, const char *text, size_t size, const json_error_t *problem)
-{
-    static char cause[200];
-    if (object != NULL && !json_is_array(object)) {
-        return line_read(line, object);
-    }
-    if (object != NULL || text[strspn(text, " \t")] == '[') {
-        return "this begins an array; write one object on each line, for example with `jq -c '.[]'`";
-    }
-
-    const char *start = text + strspn(text, " \t");
-    if (start[0] == '{' && start[1 + strspn(start + 1, " \t")] == '\0') {
-        return "this object spans several lines; each line must be one entry, such as " LINE_FORM;
-    }
-    document_explain(text, size, problem, cause, sizeof cause);
-    return cause;
-}
-
 static bool take_line(struct import *im, const char *text, size_t size)
 {
-    json_error_t problem;
     struct line line;
-    if (strspn(text, " \t") == size) {
-        return true;
-    }
-    json_t *object = json_loadb(text, size, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &problem);
-    if (is_frame(im, object)) {
-        json_decref(object);
-        return true;
-    }
-    const char *wrong = read_line(&line, object, text, size, &problem);
+    json_t *object;
+    const char *wrong = line_parse(&line, &object, text, size, im->is_backup);
+
     bool is_fine = wrong == NULL;
     if (!is_fine) {
         snprintf(im->wrong, sizeof im->wrong, "%s", wrong);
@@ -66,7 +33,7 @@ static bool take_line(struct import *im, const char *text, size_t size)
         im->services++;
     } else if (line.is_expired) {
         im->expired++;
-    } else {
+    } else if (line.key.size > 0) {
         is_fine = puts_add(&im->puts, im->in->number, line.key, &line.value, line.ttl_ms);
     }
     json_decref(object);
