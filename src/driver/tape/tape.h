@@ -39,6 +39,8 @@ struct tape;
 struct tape *tape_open(const char *path);
 /* The errno of the last write to the file, or 0. tape may be NULL. */
 int tape_error(const struct tape *tape);
+/* tape_close calls on_incomplete if the file lacks its end. */
+void tape_on_incomplete(struct tape *tape, void (*on_incomplete)(void *user, const char *cause), void *user);
 void tape_close(struct tape *tape);
 /* Puts a cipher in front of *cipher that records the nonces. *cipher must outlive the node. */
 void tape_listen(struct tape *tape, struct hearsay_cipher *cipher);
