@@ -2,6 +2,7 @@
  *
  * hearsay sim spread: how a rumour spreads with these settings, measured on the abstract model and beside the theory.
  */
+#include "agent/base/disk.h"
 #include "cli/sim/sim.h"
 #include "cli/value.h"
 #include "common/input/blanks.h"
@@ -218,7 +219,7 @@ static bool simulate(struct spread_run *runs, size_t count)
 /* Writes the picture. False after saying why. */
 static bool draw(const struct spread_run *runs, size_t count, size_t ways)
 {
-    FILE *file = fopen(plot, "w");
+    FILE *file = disk_open_output(plot);
     bool is_fine = file != NULL;
     if (is_fine) {
         spread_plot_write(file, runs, count, ways);
