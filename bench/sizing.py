@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # Runs the simulator, and writes its figures into doc/tuning.md: the output of the first command, and the rows of each measured table.
+# The table of profiles is in doc/reference/simulator.md.
 # sizing.py PROGRAM
 import json
 import re
@@ -13,6 +14,7 @@ from statistics import mean, median
 from typing import Any
 
 PAGE = Path(__file__).parent.parent / "doc/tuning.md"
+PROFILES_PAGE = PAGE.parent / "reference/simulator.md"
 NODES, RATES = (3, 20, 100, 1000), (0, 1, 10, 100)
 USES = {"lan": "almost everything (default)", "wan": "links on which every byte counts, or to match Serf agents that use it",
         "local": "tests on one machine: a TCP exchange gets only 1 s"}
@@ -55,7 +57,7 @@ def profile_row(profile: str, scenario: dict[str, Any]) -> list[str]:
         if any(report["false_positives"] > 0 or report["deaths"][0]["seen"] < 149 for report in reports):
             sys.exit(f"sizing: with the profile {profile}, a verdict is wrong or missing")
         times = [report["deaths"][0]["last_s"] for report in reports]
-        cells.append(f"{median(times):.1f}, {max(times):.1f} s")
+        cells.append(f"{median(times):.1f} s (max {max(times):.1f})")
     return [f"`{profile}`", *cells, sent(reports[0]), USES[profile]]
 
 
@@ -63,7 +65,7 @@ def detection_time(nodes: int, failures: int, config: dict[str, Any]) -> str:
     scenario = {"faults": [{"at": 60, "fault": "switch_off", "nodes": failures}]}
     reports = [cluster(f"--nodes {nodes} --seed {seed}", scenario, config) for seed in range(1, 21)]
     times = [max(death["last_s"] for death in report["deaths"]) for report in reports]
-    return f"{mean(times):.1f}, {max(times):.1f}"
+    return f"{mean(times):.1f} s (max {max(times):.1f})"
 
 
 def detection_rows() -> list[list[str]]:
@@ -79,14 +81,14 @@ def runs_with_verdict(nodes: int, scenario: dict[str, Any], config: dict[str, An
 def faster_rows() -> list[list[str]]:
     faster, sizes = {"probe_interval_ms": 500, "probe_timeout_ms": 250}, (5, 20)
     loss, cut = {"loss": 0.2, "faults": []}, {"faults": [{"at": 60, "fault": "isolate", "nodes": 1, "for": 3}]}
-    return [["detection time in seconds: mean, maximum", *(detection_time(nodes, 1, faster) for nodes in sizes)],
+    return [["mean detection time", *(detection_time(nodes, 1, faster) for nodes in sizes)],
             ["runs in which 20 % packet loss counts as a failure", *(runs_with_verdict(nodes, loss, faster) for nodes in sizes)],
             ["runs in which an outage of 3 s counts as a failure", *(runs_with_verdict(nodes, cut, faster) for nodes in sizes)],
             ["the same outage with the default settings", *(runs_with_verdict(nodes, cut, {}) for nodes in sizes)]]
 
 
 def find(page: str, pattern: str) -> "re.Match[str]":
-    return re.search(pattern, page) or sys.exit(f"sizing: {PAGE} lacks {pattern}")
+    return re.search(pattern, page) or sys.exit(f"sizing: the manual lacks {pattern}")
 
 
 def replace(page: str, pattern: str, text: str) -> str:
@@ -100,13 +102,16 @@ def with_table(page: str, heading: str, rows: list[list[str]]) -> str:
 
 def main() -> None:
     page = PAGE.read_text()
-    scenario = json.loads(find(page, r"echo '([^']*)' >outage.json")[1])
     page = replace(page, r"```text\n([^`]*)", hearsay(find(page, r"hearsay (sim advise .*)")[1]).split("\n\n")[0] + "\n")
     page = with_table(page, "nodes", [size_row(nodes) for nodes in NODES])
     page = with_table(page, "configuration", [rest_row("with encryption", encrypt_key=KEY), rest_row("with the store", store=True)])
     page = with_table(page, "cluster size", detection_rows())
     page = with_table(page, "with these settings", faster_rows())
-    PAGE.write_text(with_table(page, "profile", [profile_row(profile, scenario) for profile in USES]))
+    PAGE.write_text(page)
+
+    page = PROFILES_PAGE.read_text()
+    scenario = json.loads(find(page, r"echo '([^']*)' >outage.json")[1])
+    PROFILES_PAGE.write_text(with_table(page, "profile", [profile_row(profile, scenario) for profile in USES]))
 
 
 main()

@@ -51,8 +51,8 @@ freeze "$h3"
 within "somebody suspects h3" why 0 'suspected by us' h3
 thaw "$h3"
 within "h3 tells of its pause" why 0 '^h3 was frozen, and runs again' h3
-expect 0 '  h3 +note +this node was paused for [0-9]+ ms' h3
-expect 0 '  h3 +note +we were suspected by h[0-9] and refuted that with incarnation [0-9]+' h3
+expect 0 '  h3 +this node was paused for [0-9]+ ms' h3
+expect 0 '  h3 +we were suspected by h[0-9] and refuted that with incarnation [0-9]+' h3
 # and again: the diagnosis is about the last time
 for number in 1 2 4 5 6; do
     within "h$number takes h3 for well again" is_well $number h3
@@ -88,7 +88,7 @@ within "h6 is back" sees 1 h6 alive
 expect 0 '^h6 was (cut off from the network, and is back|frozen)' h6
 
 # what all say is one line, unless all lines are wanted
-within "all tell that h6 joined" why 0 'joined: .* \(also h[0-9](, h[0-9]){0,2}( and [0-9] more)?\)$' h6
+within "all tell that h6 joined" why 0 'joined: .* \(also h[0-9](, h[0-9]){0,2}( and [0-9] more)?(, within [0-9]+[sm])?\)$' h6
 folded=$(wc -l <"$work/out")
 unfolds() { # an answer may be late, and the diagnosis may be about a later pause
     why 0 'member-failed +failed: ' --all h6 && [ "$(wc -l <"$work/out")" -gt "$folded" ]
@@ -138,7 +138,7 @@ calls 1 7
 within "h3 sees s7" sees 3 s7 alive
 # through a Serf agent of the same cluster it works as well, and Serf complains of nothing
 through_serf() { # a busy machine may have added a later trouble, which the diagnosis is then about
-    "$HEARSAY" why -rpc-addr="$net.7:7373" --timeout 1s h3 >"$work/out" 2>&1 && grep -Eq 'h3 .* this node was paused' "$work/out"
+    "$HEARSAY" why -rpc-addr="$net.7:7373" --timeout 1s --all h3 >"$work/out" 2>&1 && grep -Eq 'h3 .* this node was paused' "$work/out"
 }
 within "through Serf" through_serf
 complaints s7 && fail "Serf complains"

@@ -62,7 +62,7 @@ drop ip daddr "$net.4" th dport 7946 # TCP too, or a tunnel would bring it answe
 drop ip daddr "$net.4" tcp sport 7946
 unwell() {
     for name in h5 h6 h7 h8; do
-        why 4 "h4 reaches nobody" "$name" && grep -Eq 'our own health was [1-9] \(0 is well\)' "$work/out" && return 0
+        why 4 "h4 reaches nobody" "$name" && grep -Eq 'Lifeguard score [1-9]' "$work/out" && return 0
     done
     return 1
 }
@@ -121,7 +121,7 @@ done
 freeze "$h42"
 sleep 2 # so long is it away
 thaw "$h42"
-within "nobody minded" why 41 ' h42 +note +this node was paused' h42
+within "nobody minded" why 41 ' h42 +this node was paused' h42
 
 ours h51 51 --set suspicion_mult=1000 # nobody is declared failed while this test lasts
 ours h52 52 --retry-join "$net.51" --retry-interval 1s --set suspicion_mult=1000
@@ -137,5 +137,5 @@ freeze "$h52"
 within "h52 is suspected" suspects
 thaw "$h52"
 within "the suspicion was denied" why 51 '^h52 (was frozen, and runs again|is well now. It refuted a suspicion)' h52
-within "the denial is recorded" why 51 '  h51 +member-alive +(refuted the suspicion|answered us before the verdict)' h52
+within "the denial is recorded" why 51 '  h51 +(refuted the suspicion|answered us before the verdict)' h52
 exit 0

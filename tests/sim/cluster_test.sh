@@ -50,7 +50,7 @@ sed 's/^{/{"cores": 1, "wake_cpu": 0.0005, /' "$work/events.json" >"$work/shared
 "$program" sim cluster --nodes 30 --scenario "$work/shared.json" --duration 60 --format json >"$work/shared-report.json" || fail 'a shared core'
 [ "$(half_us "$work/shared-report.json")" -gt $(($(half_us "$work/report.json") + 1000)) ] || fail 'nodes that share a core wait for it'
 "$program" sim cluster --nodes 30 --scenario "$work/events.json" --duration 1m >"$work/report.txt"
-grep -q '^event reach      100 % .*: 5 of 5 events$' "$work/report.txt" || fail "the text tells of events: $(cat "$work/report.txt")"
+grep -q '^event reach      100 % .*: 5 of 5$' "$work/report.txt" || fail "the text tells of events: $(cat "$work/report.txt")"
 
 # Who came back a moment ago hears events at once, though most members believe it dead.
 echo '{"faults": [{"fault": "crash", "at": 1, "nodes": 80, "for": 3}, {"fault": "event", "at": 4.3, "nodes": 1}]}' >"$work/back.json"

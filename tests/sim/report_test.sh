@@ -51,12 +51,13 @@ has page 'class="wrong"'
 has page '<rect class="fault" x="2.00%" y="20" width="60.10%"'
 
 run '{"at": 1, "fault": "switch_off", "nodes": 8}'
-has text '^The nodes noticed 8 deaths, the slowest node after [0-9.]+ s'
+has text '^All nodes detected 8 failures, each within [0-9.]+ s'
 lacks text '^death of'
 
 # Writes are the load, and no fault. The page plots them, and nothing that stays flat.
 run '{"at": 0.9995, "fault": "write", "nodes": "7-7", "every": 1, "bytes": 20000}'
-has text '^49 of 50 writes reached all nodes, .*\. 1 was still under way'
+has text '^49 of 50 writes reached all nodes, '
+has text '^1 was still under way'
 [ "$(grep -c '^<circle' "$work/page")" = 49 ] || fail 'each write that arrived has a dot'
 lacks page 'class="fault"|Verdicts|know all members'
 run '{"at": 1, "fault": "write", "nodes": "2-2", "every": 1, "bytes": 20000}' --nodes 2 # among more, a relay may send the most

@@ -120,6 +120,7 @@ def failure(tab: Tab, n1: Agent, n3: Agent) -> None:
     tab.shows("#instances", "all 2 node failed 1 critical 1")
     tab.shows("[data-event=member-failed] .diagnosis", "n3")
     assert tab.text("[data-event=member-failed] .diagnosis")[:30] in " ".join(n1.call("why", "n3").stdout.split())
+    tab.shows("[data-event=member-failed] .diagnosis code", "hearsay force-leave n3")
     ages: set[str] = set()  # the page asks only a few times
     within("the age grows", lambda: ages.update(re.findall(r"\d+ s ago", tab.text("[data-event=member-failed] .diagnosis"))) or len(ages) > 3)
     assert "n3" in n1.get("/v1/store")["failed_peers"]
@@ -128,6 +129,13 @@ def failure(tab: Tab, n1: Agent, n3: Agent) -> None:
     tab.click("#tab-members")
     tab.shows("[data-name=n3]", "failed")
     assert tab.text("[data-name=n3] .rtt") == "–"
+    tab.js("location.hash = '#members/n3'")
+    tab.shows("#diagnosis code", "hearsay force-leave n3")
+    assert "`" not in tab.text("#detail")
+    tab.shoot("failed-member")
+    tab.click("#detail-close")
+    tab.click("#tab-store")
+    tab.shows("#peers tr:has(.suspect)", "n3")
     tab.js("""void Promise.all([import("./draw.js"), import("./store.js")]).then(([{ troubles }, { inShort }]) => {
         troubles.set("far", { cause: "partition" });
         window.storeStatus = inShort({}, []).status;
