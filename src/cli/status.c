@@ -12,11 +12,12 @@
 #include "common/rpc/fields.h"
 
 #include <poll.h>
+#include <unistd.h>
 
 #define LOOK_EVERY_MS 50
 #define INDENT 10
-#define WAIT_MS 10000
-#define ROWS_SHOWN 8 /* of each list, unless --all */
+#define WAIT_MS 30000 /* a round gives up on silent members within 3 s, and lasts longer only while pages arrive */
+#define ROWS_SHOWN 8  /* of each list, unless --all */
 
 static bool is_whole, wants_readiness;
 
@@ -58,7 +59,7 @@ static json_t *ask_for_problems(struct client *client)
         (void)poll(NULL, 0, LOOK_EVERY_MS);
 
         ms = (clock_now_us() - began_at) / 1000;
-        bool needs_name = ms > CLIENT_PATIENCE_MS + LOOK_EVERY_MS && !client->has_waited;
+        bool needs_name = ms > CLIENT_PATIENCE_MS + LOOK_EVERY_MS && !client->has_waited && isatty(STDERR_FILENO);
         answer = look_at_round(client, false, !needs_name && ms < WAIT_MS);
     }
     return answer;
