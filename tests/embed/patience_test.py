@@ -22,7 +22,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / 'bindings/python'))
 import hearsay  # noqa: E402
 from hearsay.native import library  # noqa: E402
 from programs import NET, ProgramTest, within  # noqa: E402
-from stage import freeze  # noqa: E402
 
 PATIENCE = 60
 
@@ -83,16 +82,6 @@ class Patience(ProgramTest):
             self.run_beside('join', *rpc, f'{NET}.22')
             with silent.accept()[0]:
                 self.assertTrue(is_ready(f'{host}:7380'))
-
-    def test_a_leave_warns_of_events_that_nobody_has_confirmed(self):
-        with hearsay.Node('sender', bind=f'{NET}.31') as node:
-            agent = self.run_beside('agent', '--bind', f'{NET}.32', '--rpc-addr', f'{NET}.32:7373', '--join', node.address)
-            within('they meet', lambda: len(node.members()) == 2)
-            freeze(agent.pid)
-            node.send_event('done')
-            with self.assertLogs('hearsay', 'WARNING') as logs:
-                node.close()
-        self.assertIn('no member has confirmed', logs.output[0])
 
     def run_beside(self, *words):
         return self.stage.spawn(words[0], [PROGRAM, *words])

@@ -81,8 +81,7 @@ need_serf
 takes() {
     who=$1 file=$2
     shift 2
-    "$@" agent -node=x -bind="$net.1" -rpc-addr="$net.1:7373" -encrypt= -snapshot= -role= -config-file="$file" >"$work/$who.log" 2>&1 &
-    adopt "$who"
+    spawn "$who" "$@" agent -node=x -bind="$net.1" -rpc-addr="$net.1:7373" -encrypt= -snapshot= -role= -config-file="$file"
     within "$who takes $file" serf members -rpc-addr="$net.1:7373"
     kill -9 $pid
     wait $pid 2>/dev/null
