@@ -40,12 +40,15 @@ def parse_flags() -> argparse.Namespace:
     return flags
 
 
-def simulate(cluster: Cluster, faults: list[dict[str, Any]], seconds: int) -> Any:
-    Path("scenario.json").write_text(json.dumps({"faults": faults}))
+def predict_idle_traffic(cluster: Cluster) -> float:
+    """In bytes per agent and second."""
+    size = len(cluster.agents)
+    Path("scenario.json").write_text(json.dumps({"faults": []}))
     Path("settings.json").write_text(json.dumps(cluster.settings))
 
-    command = f"sim cluster --warm --nodes {len(cluster.agents)} --duration {seconds} --scenario scenario.json --config-file settings.json"
-    return json.loads(subprocess.check_output([cluster.program, *command.split(), "--format", "json"]))
+    command = f"sim cluster --warm --nodes {size} --duration 56 --scenario scenario.json --config-file settings.json --format json"
+    first, *_, last = json.loads(subprocess.check_output([cluster.program, *command.split()]))["samples"][16:]
+    return float(last["wire_bytes"] - first["wire_bytes"]) / float(last["at_s"] - first["at_s"]) / size
 
 
 def check(cluster: Cluster, command: str, count_heard: Callable[[str], int], limit_s: float | None = None) -> None:
@@ -72,10 +75,10 @@ def number_in(pattern: str) -> Callable[[str], int]:
 
 def ask_everybody(cluster: Cluster, subject: int) -> None:
     def heard_by_status(output: str) -> int:
-        status = json_in(output)
-        return 0 if status["asking"] else int(status["members"]["alive"]) - len(status["silent"])
+        return sum(problem["node_count"] for problem in json_in(output)["problems"] if problem["id"] == "handler-failing")
 
-    cluster.run("event deploy v2").check_returncode()
+    for _ in range(3):  # the handler fails each time, so every member has a problem to report
+        cluster.run("event --coalesce=false deploy").check_returncode()
     cluster.let_pass(2)
 
     check(cluster, "status --format json", heard_by_status)
@@ -98,8 +101,7 @@ def start_all(cluster: Cluster, size: int) -> None:
 
 def measure_idle_cost(cluster: Cluster) -> None:
     size = len(cluster.agents)
-    first, *_, last = simulate(cluster, [], 56)["samples"][16:]
-    predicted = (last["wire_bytes"] - first["wire_bytes"]) / (last["at_s"] - first["at_s"]) / size
+    predicted = predict_idle_traffic(cluster)
 
     cluster.let_pass(5 if IS_QUICK else 15 + size / 15)  # the news of the joins ebbs away
     began, sent, cpu_s = cluster.now(), cluster.sent_bytes(), cluster.cpu_seconds()

@@ -80,7 +80,7 @@ class Cluster:
         role = ("web", "api", "worker")[number % 3]
         config = {**self.settings, "node_name": name_of(number), "bind": address_of(number), "rpc_addr": address_of(number),
                   "retry_join": [address_of(seed) for seed in SEEDS], "rejoin_after_leave": True, "data_dir": f"data{number}",
-                  "tags": {"role": role, "rack": f"r{number // 20}"}}
+                  "tags": {"role": role, "rack": f"r{number // 20}"}, "event_handlers": ["user:deploy=exit 1"]}
         if self.settings["store"]:
             checks = [{"ttl": "1h", "initial": "passing"}]
             config["services"] = [{"name": name, "port": 8000, "checks": checks} for name in ("exporter", role, f"app{number % 10}")]
