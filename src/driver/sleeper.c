@@ -41,6 +41,8 @@ static void stop_if_wanted(uv_prepare_t *before_poll)
 
     if (is_wanted) {
         uv_stop(s->loop);
+    } else {
+        sleeper_refuse(s);
     }
 }
 
@@ -72,9 +74,7 @@ void sleeper_run(struct sleeper *s)
     uv_prepare_init(s->loop, &s->before_poll);
     uv_unref((uv_handle_t *)&s->before_poll);
     s->before_poll.data = s;
-    if (sleeper_is_supported()) {
-        uv_prepare_start(&s->before_poll, stop_if_wanted);
-    }
+    sleeper_allow(s);
 
     while (uv_run(s->loop, UV_RUN_DEFAULT) != 0) {
         sleep_until_work(s);
@@ -82,6 +82,13 @@ void sleeper_run(struct sleeper *s)
 
     uv_close((uv_handle_t *)&s->before_poll, NULL);
     uv_run(s->loop, UV_RUN_DEFAULT);
+}
+
+void sleeper_allow(struct sleeper *s)
+{
+    if (sleeper_is_supported()) {
+        uv_prepare_start(&s->before_poll, stop_if_wanted);
+    }
 }
 
 void sleeper_refuse(struct sleeper *s)

@@ -31,11 +31,12 @@ void sleeper_deinit(struct sleeper *s);
 
 /* Runs the loop until it has no active handles and requests left. */
 void sleeper_run(struct sleeper *s);
-/* On the loop's thread: sleeper_hold fails from now on. The loop runs on. */
+/* On the loop's thread: lets sleeper_hold succeed, until sleeper_refuse or until nobody has tried it for 10 s. */
+void sleeper_allow(struct sleeper *s);
 void sleeper_refuse(struct sleeper *s);
 
 /* From any thread: keeps the loop asleep until sleeper_release. Fails if the loop is awake, or if input, a call from another thread or a
- * timer waits for it. It also fails at the first attempt after a long break. */
+ * timer waits for it. After a failure, have the loop call sleeper_allow. */
 bool sleeper_hold(struct sleeper *s);
 void sleeper_release(struct sleeper *s);
 
