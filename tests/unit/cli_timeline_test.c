@@ -32,7 +32,7 @@ static void add(unsigned observer, struct story_record record)
     *one = (struct recall_record){.record = record, .place = SIZE_MAX - recall.count};
     snprintf(one->observer, sizeof one->observer, "%s%u", prefix, observer);
     snprintf(one->record.accuser, sizeof record.accuser, "%s%u", prefix, observer + 1);
-    strcpy(one->record.name, strcmp(record.reason, "paused") == 0 ? "observer" : "victim");
+    snprintf(one->record.name, sizeof record.name, "%s", strcmp(record.reason, "paused") == 0 ? "observer" : "victim");
 }
 #define ADD(observer, at, what, ...) add(observer, (struct story_record){.at_ms = (at), .event = {what}, .reason = __VA_ARGS__})
 
