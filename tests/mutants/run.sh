@@ -71,7 +71,7 @@ failures() { # CHECK
 
 all_failures() { # BUG
     meson test -t 4 --suite unit --suite story --suite wire >"$work/meson.log" 2>&1 || true
-    sed -n 's/^ *[0-9]*\/[0-9]* hearsay:[a-z]* \/ \(.*[^ ]\)  *\(FAIL\|TIMEOUT\).*/\1/p' "$work/meson.log" | sort -ru |
+    sed -n 's/^ *[0-9]*\/[0-9]* hearsay:[a-z+]* \/ \(.*[^ ]\)  *\(FAIL\|TIMEOUT\).*/\1/p' "$work/meson.log" | sort -ru |
         while read -r failed; do failures "$failed"; done | grep . && return
     store=$(! grep -q '^+++ b/src/core/\(store\|replication\)/' "$here/$1.patch" || echo ' --store')
     ! compile search || failures "search$store 1..$search_seeds"
