@@ -147,6 +147,8 @@ def collect_archive(cluster: Cluster) -> None:
 
         with tarfile.open("all.tar.gz") as archive:
             paths = set(archive.getnames())
+            if reasons := archive.extractfile("hearsay-debug/missing.txt"):
+                print(reasons.read(1000).decode(), end="", file=sys.stderr)
         return sum(all(f"hearsay-debug/members/{name_of(number)}/{file}" in paths for file in wanted) for number in cluster.agents)
 
     check(cluster, "debug all.tar.gz", count_complete)

@@ -8,6 +8,7 @@
 
 #include <poll.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <sys/epoll.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
@@ -50,7 +51,7 @@ int clock_gettime(clockid_t clock_id, struct timespec *tp)
         return (int)syscall(SYS_clock_gettime, clock_id, tp);
     }
 
-    int64_t ns = shared->now_ns += READING_NS;
+    int64_t ns = atomic_fetch_add(&shared->now_ns, READING_NS);
     if (clock_id == CLOCK_REALTIME || clock_id == CLOCK_REALTIME_COARSE) {
         ns += shared->wall_offset_ns;
     }
