@@ -97,7 +97,7 @@ ours h5 5
 answers 5
 finds personality '^problem +(Alertmanager and Serf|Serf and Alertmanager) are mixed' "$net.1:9094" "$net.5"
 finds version-clash "^problem +versions clash: h5 demands version 2 of the delegate's protocol, [0-9A-Z]{26} speaks at most 0" "$net.1:9094" "$net.5"
-"$HEARSAY" join -rpc-addr="$net.5:7373" "$net.1:9094" >"$work/out" 2>&1 && fail "they join: $(cat "$work/out")"
+not "$HEARSAY" join -rpc-addr="$net.5:7373" "$net.1:9094" >"$work/out" 2>&1 || fail "they join: $(cat "$work/out")"
 
 # behind TLS there is no gossip port to be seen
 if command -v openssl >/dev/null; then

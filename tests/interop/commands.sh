@@ -167,22 +167,22 @@ echo "$new" >"$work/new.key"
 "$HEARSAY" keys list --rpc-addr "$net.4:7373" | grep -c '2/2' | grep -qx 2 || fail "--keep-old keeps"
 kill -9 "$h5"
 wait "$h5" 2>/dev/null
-"$HEARSAY" keys rotate --rpc-addr "$net.4:7373" >"$work/out" 2>&1 && fail "rotate while one is silent"
+not "$HEARSAY" keys rotate --rpc-addr "$net.4:7373" >"$work/out" 2>&1 || fail "rotate while one is silent"
 within "4 sees h5 failed" sees 4 h5 failed
 at=4
 same reachability
-"$HEARSAY" keys rotate "$new" --rpc-addr "$net.4:7373" >"$work/out" 2>&1 && fail "rotate while one is failed"
+not "$HEARSAY" keys rotate "$new" --rpc-addr "$net.4:7373" >"$work/out" 2>&1 || fail "rotate while one is failed"
 grep -q '^failed member: h5' "$work/out" && grep -q 'so it was not removed' "$work/out" || fail "rotate names the failed: $(cat "$work/out")"
 "$HEARSAY" keys list --rpc-addr "$net.4:7373" | grep -q "$old" || fail "the old key is still there"
 "$HEARSAY" keys rotate --ignore-failed "$new" --rpc-addr "$net.4:7373" >"$work/out" || fail "rotate --ignore-failed"
 "$HEARSAY" keys list --rpc-addr "$net.4:7373" | grep -q "$old" && fail "the old key is gone"
-"$HEARSAY" force-leave --strict --rpc-addr "$net.4:7373" nobody 2>"$work/out" && fail "strict"
+not "$HEARSAY" force-leave --strict --rpc-addr "$net.4:7373" nobody 2>"$work/out" || fail "strict"
 grep -q 'no member is called nobody' "$work/out" || fail "strict says why"
 "$HEARSAY" force-leave --strict --rpc-addr "$net.4:7373" h5 || fail "strict of a member"
 
 "$HEARSAY" leave -rpc-addr="$net.1:7373" | grep -qx 'Graceful leave complete' || fail "leave at Serf's agent"
 "$HEARSAY" leave --rpc-addr "$net.2:7373" | grep -qx 'Graceful leave complete' || fail "leave at ours"
 exits "$h2" 0
-"$HEARSAY" members --rpc-addr "$net.2:7373" >"$work/out" 2>&1 && fail "members of nobody"
+not "$HEARSAY" members --rpc-addr "$net.2:7373" >"$work/out" 2>&1 || fail "members of nobody"
 [ "$(wc -l <"$work/out")" -eq 1 ] && grep -q "$net.2:7373" "$work/out" || fail "one line that names the address: $(cat "$work/out")"
 exit 0

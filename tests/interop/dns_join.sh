@@ -146,6 +146,6 @@ has_line "$work/h10.log" 'Join failed' && fail "the lookups were over already"
 thaw "$server"
 
 # one that is already joined is not asked about again; nonsense is said at once
-"$HEARSAY" join -rpc-addr="$net.4:7373" srv:_none._tcp.test >"$work/out" 2>&1 && fail "join of nobody"
+not "$HEARSAY" join -rpc-addr="$net.4:7373" srv:_none._tcp.test >"$work/out" 2>&1 || fail "join of nobody"
 grep -q 'cannot resolve "srv:_none._tcp.test"' "$work/out" || fail "reason: $(cat "$work/out")"
 exit 0

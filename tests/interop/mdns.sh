@@ -42,9 +42,9 @@ printf 'nonsense' | timeout 5 bash -c "exec 3<>/dev/udp/224.0.0.251/5353; cat >&
 answers 7
 
 # What cannot be is said, and the agent does not start.
-$AGENT --node h8 --bind "$net.8" --rpc-addr "$net.8:7373" --discover "$(printf 'x%.0s' $(seq 60))" >"$work/h8.out" 2>&1 && fail "a name too long"
+not run_agent --node h8 --bind "$net.8" --rpc-addr "$net.8:7373" --discover "$(printf 'x%.0s' $(seq 60))" >"$work/h8.out" 2>&1 || fail "a name too long"
 grep -q 'must have 1 to 57 bytes' "$work/h8.out" || fail "what is wrong with the name: $(cat "$work/h8.out")"
 echo '{"discover": "prod", "mdns": {"interface": "nowhere0"}}' >"$work/nowhere.json"
-$AGENT --node h9 --bind "$net.9" --rpc-addr "$net.9:7373" --config-file "$work/nowhere.json" >"$work/h9.out" 2>&1 && fail "no such interface"
+not run_agent --node h9 --bind "$net.9" --rpc-addr "$net.9:7373" --config-file "$work/nowhere.json" >"$work/h9.out" 2>&1 || fail "no such interface"
 grep -q "cannot discover 'prod' by multicast DNS" "$work/h9.out" || fail "what is wrong: $(cat "$work/h9.out")"
 exit 0

@@ -17,7 +17,7 @@ chmod 755 "$work"
 
 for command in keygen version --help 'completion bash'; do
     # shellcheck disable=SC2086 # a command and its argument
-    "$HEARSAY" $command >/dev/full 2>"$work/out" && fail "$command succeeds on a full disk"
+    not "$HEARSAY" $command >/dev/full 2>"$work/out" || fail "$command succeeds on a full disk"
 done
 
 # The secrets arrive as the packaged service hands them over. The data directory has tags in their first format.

@@ -38,8 +38,8 @@ for folder in "$all/members/n1" "$all"/members/_._up+*; do
 done
 has_line "$all/members/n1/timeline.jsonl" '"name":"file".*"payload":"",.*"payload_bytes":12' || fail 'the timeline keeps a file'
 ! grep -rF -e "$key" -e secret- -e "$(printf secret | base64)" "$all" || fail 'the archive has a secret'
-! "$HEARSAY" debug "$work/all.tar.gz" 2>/dev/null || fail 'a file was overwritten'
-! "$HEARSAY" debug - >/dev/full 2>&1 || fail 'a full disk counts as success'
+not "$HEARSAY" debug "$work/all.tar.gz" 2>/dev/null || fail 'a file was overwritten'
+not "$HEARSAY" debug - >/dev/full 2>&1 || fail 'a full disk counts as success'
 
 freeze "$pid"
 "$HEARSAY" debug - 2>"$work/out" | tar -xzO hearsay-debug/missing.txt | grep -q 'up.*log.txt: ' || fail 'the silent member is not named'

@@ -53,14 +53,14 @@ assert t1["health"] == {"score": top["health"], "age_ms": 0}, t1
 assert top["newest_event"]["name"].startswith("deploy") and top["newest_event"]["members"] in (2, 3), top
 END
 "$HEARSAY" top --format json --filter role=web --rpc-addr "$net.1:7373" | grep -c '"addr"' | grep -qx 1 || fail "a filter, as JSON"
-"$HEARSAY" top --format xml 2>"$work/err" && fail "an unknown format"
+not "$HEARSAY" top --format xml 2>"$work/err" || fail "an unknown format"
 [ $? -eq 2 ] || grep -q 'must be text or json' "$work/err" || fail "$(cat "$work/err")"
 
-"$HEARSAY" top --once --sort colour 2>"$work/err" && fail "an unknown order"
+not "$HEARSAY" top --once --sort colour 2>"$work/err" || fail "an unknown order"
 [ $? -eq 2 ] || grep -q 'sort by status, name' "$work/err" || fail "$(cat "$work/err")"
 "$HEARSAY" top --rpc-addr "$net.1:7373" >"$work/out" 2>"$work/err" </dev/null
 [ $? -eq 2 ] && grep -q 'not a terminal' "$work/err" || fail "without a terminal: $(cat "$work/err")"
-"$HEARSAY" top --once --rpc-addr "$net.9:7373" 2>"$work/err" && fail "nobody there"
+not "$HEARSAY" top --once --rpc-addr "$net.9:7373" 2>"$work/err" || fail "nobody there"
 grep -q "$net.9" "$work/err" || fail "$(cat "$work/err")"
 
 # in a terminal: a filter is typed, then it ends by q

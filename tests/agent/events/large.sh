@@ -64,7 +64,7 @@ at=3
 wrong 1 'the store of this agent is off' kv get here
 serf event -rpc-addr="$net.5:7373" small too >/dev/null || fail "Serf's events"
 within "Serf's event reaches an agent without a store" has_line "$work/b1.events" '"name":"small"'
-"$HEARSAY" event --rpc-addr "$net.5:7373" --large blob "$work/little" 2>"$work/err" && fail "a Serf agent cannot send large events"
+not "$HEARSAY" event --rpc-addr "$net.5:7373" --large blob "$work/little" 2>"$work/err" || fail "a Serf agent cannot send large events"
 grep -q "does not support large events: it is a Serf agent" "$work/err" || fail "$(cat "$work/err")"
 
 start c1 6 --encrypt "@$work/key" --set announce_abilities=0 --retry-join "$net.1" --retry-interval 100ms

@@ -57,7 +57,7 @@ says '^s3 +0\.0 ms +0  sent here$'
 [ "$(grep -Ec '^s[1-6] +[0-9.]+ ms +[0-5]  ' "$work/text")" -eq 6 ] || fail "the nodes: $(cat "$work/text")"
 
 # Misuse.
-"$HEARSAY" spread --rpc-addr "$net.1:7373" never 2>"$work/err" && fail "an event that never was"
+not "$HEARSAY" spread --rpc-addr "$net.1:7373" never 2>"$work/err" || fail "an event that never was"
 grep -q 'never: this node remembers no such event' "$work/err" || fail "$(cat "$work/err")"
 "$HEARSAY" spread --rpc-addr "$net.1:7373" --ltime 0x 2>"$work/err"
 [ $? -eq 2 ] && grep -q 'ltime 0x: give the number' "$work/err" || fail "a clock that is none: $(cat "$work/err")"

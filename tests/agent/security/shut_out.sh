@@ -46,8 +46,8 @@ is_out() { # NUMBER: it has not got the key that n1 uses, and does not get back 
     act 'a write' on 1 kv put --copies 2 "after-$1" secret
     halt "$1"
     boot "$1"
-    ! on "$1" join "$net.1" >"$work/out" 2>&1 || fail "n$1 joins again"
-    ! has_key "$1" "after-$1" >"$work/out" 2>&1 || fail "n$1 has a later write"
+    not on "$1" join "$net.1" >"$work/out" 2>&1 || fail "n$1 joins again"
+    not has_key "$1" "after-$1" >"$work/out" 2>&1 || fail "n$1 has a later write"
     ! grep -qrF "$key" "$work/$1.data" || fail "n$1 has the new key"
     ! on 1 members --status alive | grep -q "^n$1 " || fail "n$1 is a member"
 }

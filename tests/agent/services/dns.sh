@@ -21,7 +21,7 @@ expect() {
 refuses() { # PATTERN FLAGS…: the agent does not start
     pattern=$1
     shift
-    $AGENT --node x --bind "$net.9" --rpc-addr "$net.9:7373" "$@" >"$work/refused" 2>&1 && fail "it started with $*"
+    not run_agent --node x --bind "$net.9" --rpc-addr "$net.9:7373" "$@" >"$work/refused" 2>&1 || fail "it started with $*"
     grep -Eq -- "$pattern" "$work/refused" || fail "$(cat "$work/refused") -- for: $*"
 }
 

@@ -144,12 +144,12 @@ at=1
 wrong 1 'is defined in the configuration: remove it there' service deregister web
 wrong 1 'is defined in the configuration: change it there' service register web
 printf '{"services": [\n{"name": "x",\n "cheks": []}]}' >"$work/x.json"
-$AGENT --config-file "$work/x.json" >"$work/out" 2>&1 && fail "a wrong configuration"
+not run_agent --config-file "$work/x.json" >"$work/out" 2>&1 || fail "a wrong configuration"
 grep -q "x.json:3: unknown key 'cheks' of a service; did you mean 'checks'?" "$work/out" || fail "$(cat "$work/out")"
 printf '{"services": [{"name": "x"}, {"name": "x"}]}' >"$work/x.json"
-$AGENT --node n3 --bind "$net.3" --rpc-addr "$net.3:7373" --store --config-file "$work/x.json" >"$work/out" 2>&1 && fail "one id twice"
+not run_agent --node n3 --bind "$net.3" --rpc-addr "$net.3:7373" --store --config-file "$work/x.json" >"$work/out" 2>&1 || fail "one id twice"
 grep -q "two services have the id 'x'" "$work/out" || fail "$(cat "$work/out")"
-$AGENT --node n3 --bind "$net.3" --rpc-addr "$net.3:7373" --config-file "$work/services.json" >"$work/out" 2>&1 && fail "without a store"
+not run_agent --node n3 --bind "$net.3" --rpc-addr "$net.3:7373" --config-file "$work/services.json" >"$work/out" 2>&1 || fail "without a store"
 grep -q 'start the agent with --store\|DNS label' "$work/out" || fail "$(cat "$work/out")"
 start n3 3
 at=3

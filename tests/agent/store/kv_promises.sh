@@ -102,7 +102,7 @@ at=8
 within "a list says that a8 is behind" answers 200 '"unsure".*"complete":false' '/v1/kv/?keys'
 answers 200 true /readyz || fail "it stays ready"
 began_s=$(date +%s)
-kv list >"$work/out" 2>&1 && fail "kv list succeeds"
+not kv list >"$work/out" 2>&1 || fail "kv list succeeds"
 [ "$(date +%s)" -ge $((began_s + 4)) ] || fail "kv list waits first"
 stop $a7
 stop $pid
