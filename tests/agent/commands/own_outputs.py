@@ -2,12 +2,14 @@
 # SPDX-License-Identifier: MIT
 #
 # Commands get the name of one of their own outputs. A private link stands in for /dev/stdout. own_outputs.py PROGRAM [TEST…]
+import fcntl
+import os
 import socket
 import sys
 from pathlib import Path
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
-from stage import NET, PATIENCE_S, Agent, Stage, call, play
+from stage import NET, PATIENCE_S, Agent, Stage, call, play, within
 
 
 def link_to(stage: Stage, fd: int) -> Path:
@@ -40,6 +42,28 @@ def a_backup_goes_into_a_socket(stage: Stage) -> None:
     assert ours.makefile().read().endswith('{"entries":0}\n')
 
 
+def a_backup_waits_for_the_reader_of_a_non_blocking_pipe(stage: Stage) -> None:
+    a = Agent(stage, "a", 1).start()
+    a.run("kv put", "large", "x" * 100_000)
+    ours, theirs = os.pipe()
+    fcntl.fcntl(theirs, fcntl.F_SETPIPE_SZ, 4096)
+    os.set_blocking(theirs, False)
+
+    backup = stage.spawn("backup", [sys.argv[1], "kv", "backup", "--rpc-addr", a.ip, link_to(stage, 1)], stdout=theirs)
+    os.close(theirs)
+    assert b"".join(iter(lambda: os.read(ours, 10), b"")).endswith(b'{"entries":1}\n') and backup.wait() == 0
+
+
+def the_event_log_keeps_what_its_file_has(stage: Stage) -> None:
+    file = stage.work / "events"
+    file.write_text("older\n")
+    with file.open("r+") as output:
+        stage.spawn("a", [sys.argv[1], "agent", "--bind", f"{NET}.1", "--rpc-addr", f"{NET}.1", "--event-log", link_to(stage, output.fileno())],
+                    pass_fds=[output.fileno()])
+    within("the agent logs its own join", lambda: '"schema":1' in file.read_text())
+    assert file.read_text().startswith("older\n")
+
+
 def the_event_log_goes_into_a_socket(stage: Stage) -> None:
     ours, theirs = socket.socketpair()
     stage.spawn("a", [sys.argv[1], "agent", "--bind", f"{NET}.1", "--rpc-addr", f"{NET}.1", "--event-log", link_to(stage, 1)], stdout=theirs)
@@ -48,10 +72,18 @@ def the_event_log_goes_into_a_socket(stage: Stage) -> None:
     assert any('"schema":1' in line for line in ours.makefile())
 
 
+def the_event_log_stays_out_of_the_agents_own_descriptors(stage: Stage) -> None:
+    for fd in range(3, 9):
+        done = call([sys.argv[1], "agent", "--bind", f"{NET}.1", "--rpc-addr", f"{NET}.1", "--event-log", link_to(stage, fd)])
+        assert done.returncode == 1 and "cannot open" in done.stdout + done.stderr, done
+
+
 def the_simulator_continues_a_file(stage: Stage) -> None:
     link = link_to(stage, 1)
     assert "</svg>" in in_a_script(stage, 1, "sim", "spread", "--nodes", "10", "--plot", link)
     assert "</svg>" in in_a_script(stage, 1, "sim", "cluster", "--nodes", "3", "--html", link)
 
 
-play([a_backup_continues_a_file, a_backup_goes_into_a_socket, the_event_log_goes_into_a_socket, the_simulator_continues_a_file])
+play([a_backup_continues_a_file, a_backup_goes_into_a_socket, a_backup_waits_for_the_reader_of_a_non_blocking_pipe,
+      the_event_log_keeps_what_its_file_has, the_event_log_goes_into_a_socket, the_event_log_stays_out_of_the_agents_own_descriptors,
+      the_simulator_continues_a_file])
