@@ -22,8 +22,10 @@ struct line {
 
 /* The line borrows the object, and its value stays until the next call. Answers what is wrong, or NULL. */
 const char *line_read(struct line *line, const json_t *object);
-/* Likewise from text; the caller releases *object. The key is empty for a blank line, and for a backup's first and last line. */
+/* Likewise from text; the caller releases *object. The key is empty for a blank line, and for a backup's lines without a value. */
 const char *line_parse(struct line *line, json_t **object, const char *text, size_t size, bool is_backup);
+/* Is this a backup's first or last line, and not an entry that has lost its value? */
+bool line_is_frame(const json_t *object);
 void line_write(FILE *out, const struct kv_item *item);
 
 #endif

@@ -49,6 +49,15 @@ def a_wrong_line_changes_nothing(stage: Stage) -> None:
         assert a.run("kv list") == before
 
 
+def a_plain_restore_skips_a_line_without_a_value(stage: Stage) -> None:
+    a, file = backed_up(stage)
+    lines = file.read_text().splitlines()
+    file.write_text("\n".join([lines[0], '{"comment":"left out"}', *lines[2:]]))
+    a.run("kv delete", "web/title")
+    a.run("kv restore", str(file))
+    assert "web/title" in keys_of(a)
+
+
 def a_read_error_deletes_nothing(stage: Stage) -> None:
     a, file = backed_up(stage)
     if call(["sh", "-c", "strace true"]).returncode != 0:
@@ -74,4 +83,5 @@ def a_file_that_is_overwritten_meanwhile_deletes_nothing(stage: Stage) -> None:
     assert keys_of(a) == KEYS | {"later"}
 
 
-play([keys_may_be_in_any_order, a_wrong_line_changes_nothing, a_read_error_deletes_nothing, a_file_that_is_overwritten_meanwhile_deletes_nothing])
+play([keys_may_be_in_any_order, a_wrong_line_changes_nothing, a_plain_restore_skips_a_line_without_a_value,
+      a_read_error_deletes_nothing, a_file_that_is_overwritten_meanwhile_deletes_nothing])
