@@ -49,7 +49,8 @@ def all_help_fits(stage: Stage) -> None:
         return 1 + sum(visit(*command, name) for name in names)
 
     assert visit() > 60
-    fitting(hearsay("agent", "--set", "help").stdout)
+    fitting(on_terminal(stage, "agent", "--set", "help"))
+    assert re.search(r"probe_interval_ms .* ms: \w", hearsay("agent", "--set", "help").stdout)
     assert on_terminal(stage, "why", "--help", width=60).split() == hearsay("why", "--help").stdout.split()
     assert re.search(r"hearsay service register web .* \\\n +--", hearsay("service", "register", "--help").stdout)
 
