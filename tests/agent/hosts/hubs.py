@@ -210,7 +210,7 @@ def a_lost_hub_is_the_only_failure(lab):
 def a_key_rotation_reaches_devices_over_ipv6(lab):
     hub = Machine(lab, "hub", "eth0 wan fd00::1/64")
     device = Machine(lab, "device", "eth0 wan fd00::2/64")
-    device.drop("iifname eth0 meta l4proto '{ tcp, udp }' th dport 7946")
+    device.drop("iifname eth0 meta l4proto { tcp, udp } th dport 7946")
     for machine, flags in ((hub, (*HUB, "--bind", "fd00::1")), (device, (*DEVICE, "--retry-join", "fd00::1"))):
         keyring = lab.work / f"{machine.name}.keyring"
         keyring.touch(0o600)
