@@ -360,7 +360,7 @@ def blocked_udp_moves_nobody(lab):
 
 
 def a_lossy_wan_moves_nobody(lab):
-    keep_addresses_despite(lab, "meta l4proto udp numgen random mod 10 '<' 4", 40, "-profile", "wan")
+    keep_addresses_despite(lab, "meta l4proto udp numgen random mod 10 < 4", 40, "-profile", "wan")
 
 
 def many_ipv6_addresses_cost_little(lab):
