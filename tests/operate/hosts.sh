@@ -35,11 +35,19 @@ hosts_report() {
     done >>"$work/out" 2>&1
 }
 
+# systemd restarts an agent that has crashed, so only the journal knows of it.
+note_crashes_on() { # N
+    crashes=$(on "$1" journalctl -q -u hearsay | grep -E -B 20 'Main process exited.*/(ILL|TRAP|ABRT|BUS|FPE|SEGV)') || return 0
+    printf '%s\n' "$crashes" "FAILED: the agent of n$1 crashed" >>"$work/crashes"
+}
+
 hosts_close() {
     status=$?
     [ ! -e "$work/failure" ] || hosts_report
     for file in "$work"/leader*; do
-        [ ! -s "$file" ] || kill -9 "$(cat "$file")" 2>/dev/null
+        [ -s "$file" ] || continue
+        note_crashes_on "${file##*leader}"
+        kill -9 "$(cat "$file")" 2>/dev/null
     done
     for file in "$work"/nspawn*; do
         [ ! -s "$file" ] || wait "$(cat "$file")" 2>/dev/null
@@ -86,6 +94,7 @@ host_boot() { # N
 
 # The machine is gone, as if it had burnt. A new one in its place: ip link set vN up, host_open, host_boot, has_booted.
 host_lose() { # N
+    note_crashes_on "$1"
     ip link set "v$1" down
     kill -9 "$(leader_of "$1")"
     wait "$(cat "$work/nspawn$1")" 2>/dev/null
