@@ -5,6 +5,7 @@
 #include "../lib/story.h"
 
 #include "core/diagnosis/diagnosis.h"
+#include "core/node/node.h"
 
 static const struct hearsay_key new_key = {.bytes = {2}, .size = 16};
 
@@ -62,6 +63,20 @@ STORY(lost_lists_of_keys_are_sent_again)
     ask_keys(c, n1, HEARSAY_KEYS_LIST, NULL);
     struct hearsay_event end = lose_first_replies(c);
     expect(c, end.answers == 40 && end.errors == 0, "all list their keys, not %u", end.answers);
+}
+
+/* A node with a store asks a few members for their abilities in each round, and their answers can overflow its socket too. */
+STORY(a_member_is_reminded_although_the_news_of_its_abilities_was_lost)
+{
+    start_agents(c, 40);
+    struct members *m = &host_of(c, n1)->node->membership.members;
+    for (uint32_t slot = 0; slot < m->used; slot++) {
+        members_at(m, slot)->is_asked = true;
+    }
+
+    ask_keys(c, n1, HEARSAY_KEYS_LIST, NULL);
+    struct hearsay_event end = lose_first_replies(c);
+    expect(c, end.answers == 40, "all list their keys, not %u", end.answers);
 }
 
 STORY(a_reminder_repeats_the_answer_to_a_change_of_keys_but_not_the_change)
