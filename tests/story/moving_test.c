@@ -16,9 +16,9 @@ static void with_store(struct story *c, struct hearsay_options *o, unsigned numb
     o->store = 1;
 }
 
-static void start_with_a_key(struct story *c)
+static void start_with_a_key(struct story *c, amend_options *amend)
 {
-    start_with(c, HOSTS, with_store);
+    start_with(c, HOSTS, amend);
     latency(c, ms(0.2), ms(2));
 
     struct host *host = host_of(c, n5);
@@ -58,7 +58,7 @@ static void expect_readiness_with_the_key_within(struct story *c, span time, nod
 
 static void move_together(struct story *c, nodes who, span downtime)
 {
-    start_with_a_key(c);
+    start_with_a_key(c, with_store);
     move(c, who, downtime, everyone);
     expect_readiness_with_the_key_within(c, seconds(30), who);
 }
@@ -90,7 +90,7 @@ STORY(three_hosts_move_after_six_seconds)
 
 STORY(two_hosts_move_one_after_the_other)
 {
-    start_with_a_key(c);
+    start_with_a_key(c, with_store);
     switch_off(c, n2);
     move(c, n1, seconds(1), everyone);
     move(c, n2, seconds(2), everyone);
@@ -99,11 +99,47 @@ STORY(two_hosts_move_one_after_the_other)
 
 STORY(a_moved_host_does_not_wait_for_a_seed_that_has_objected_and_died)
 {
-    start_with_a_key(c);
+    start_with_a_key(c, with_store);
     move(c, n1, 0, n2);
     advance(c, ms(200));
     switch_off(c, n2);
     expect_readiness_with_the_key_within(c, seconds(30), n1);
+}
+
+static void last_keeps_failed_names(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    if (number == HOSTS) {
+        o->dead_reclaim_ms = 0;
+    }
+}
+
+STORY(a_moved_host_does_not_wait_for_one_member_that_keeps_failed_names)
+{
+    start_with_a_key(c, last_keeps_failed_names);
+    move(c, n1, 0, everyone);
+    expect_readiness_with_the_key_within(c, seconds(16), n1);
+}
+
+/* n6 takes the name of n1. n5 meets it before the cluster, and so objects to n1 for good. */
+STORY(one_member_that_knows_a_twin_does_not_outvote_the_original)
+{
+    start(c, 4);
+    start_apart(c, 2);
+    crash(c, n6);
+    restart_as(c, n6, n1);
+    join(c, n5, n6);
+    advance(c, seconds(1));
+    join(c, n5, n2);
+    advance(c, seconds(1));
+    join(c, n1, n5);
+
+    for (; time_of(c) < seconds(90); advance(c, ms(100))) {
+        struct hearsay_event vote = last_end(c, n1);
+        expect(c, vote.type != HEARSAY_CONFLICT_RESOLVED || vote.is_ok, "n1 keeps its name, but has %u of %u votes", vote.acks,
+               vote.answers);
+    }
+    expect(c, times_told(c, n1, HEARSAY_CONFLICT_RESOLVED, nobody) > 0, "there was a vote");
 }
 
 int main(int argc, char **argv)

@@ -6,7 +6,8 @@
 
 #include "core/lifecycle/lifecycle.h"
 
-#define OBJECTION_REPEAT_US 2000000U /* an objector that is asked again has so long to answer */
+#define OBJECTION_REPEAT_US 2000000U  /* an objector that is asked again has so long to answer */
+#define OBJECTION_VERDICTS_US 500000U /* lie between the first and the last member's verdict */
 #define OBJECTION_SETTLING_US 10000000U
 
 /* Returns MEMBERS_NONE if the objection has lapsed, or if no living member has its address. */
@@ -20,13 +21,46 @@ static uint32_t objector_of(const struct objection *objection, const struct memb
     return MEMBERS_NONE;
 }
 
-enum phase_input objections_weigh(struct objections *o, const struct members *m, const struct turn *turn,
-                                  const struct hearsay_address *from, enum phase_input said, bool is_objection)
+/* The cluster has accepted a node that has been a member for a while. A peer that disagrees then is the one that is wrong. */
+static bool is_still_settling(struct objections *o, const struct turn *turn)
 {
+    enum phase phase = turn->lifecycle->phase;
+    bool is_outside = phase != PHASE_MEMBER && phase != PHASE_DISPLACED;
+    if (o->settled_at == 0 || is_outside || (phase == PHASE_DISPLACED && turn->now < o->settled_at)) {
+        o->settled_at = turn->now + OBJECTION_SETTLING_US;
+    }
+    return turn->now < o->settled_at;
+}
+
+/* A failed entry holds its name for dead_reclaim_ms. We do not wait for a peer that keeps it for longer, as Serf does. */
+static bool counts_as_objection(struct objections *o, const struct turn *turn, const struct objections_word *word)
+{
+    if (!word->objects) {
+        return false;
+    }
+    if (!word->has_failed) {
+        o->failed_at = 0;
+        return true;
+    }
+
+    if (o->failed_at == 0) {
+        o->failed_at = turn->now;
+    }
+    return turn->now - o->failed_at <= turn_ms(turn->options->dead_reclaim_ms) + OBJECTION_VERDICTS_US;
+}
+
+enum phase_input objections_weigh(struct objections *o, const struct members *m, const struct turn *turn,
+                                  const struct objections_word *word, enum phase_input said)
+{
+    if (!is_still_settling(o, turn) || word->has_twin) {
+        *o = (struct objections){.settled_at = o->settled_at};
+        return said;
+    }
+
     struct objection *unused = NULL;
     bool do_others_object = false;
     for (struct objection *each = o->list; each < o->list + OBJECTIONS_MAX; each++) {
-        if (objector_of(each, m, turn) != MEMBERS_NONE && !address_same_place(&each->from, from)) {
+        if (objector_of(each, m, turn) != MEMBERS_NONE && !address_same_place(&each->from, word->from)) {
             do_others_object = true;
         } else {
             each->until = 0;
@@ -34,19 +68,15 @@ enum phase_input objections_weigh(struct objections *o, const struct members *m,
         }
     }
 
-    if (is_objection && unused != NULL) {
-        *unused = (struct objection){.from = *from, .until = UINT64_MAX};
-    }
     o->are_doubted = do_others_object && said == ON_NAME_FREE && turn->lifecycle->phase == PHASE_DISPLACED;
+    if (!counts_as_objection(o, turn, word)) {
+        return o->are_doubted ? ON_NAME_HELD : said;
+    }
 
-    /* A peer that still suspects an old entry displaces only a new member. */
-    if (o->settled_at == 0 || turn->lifecycle->phase != PHASE_MEMBER) {
-        o->settled_at = turn->now + OBJECTION_SETTLING_US;
+    if (unused != NULL) {
+        *unused = (struct objection){.from = *word->from, .until = UINT64_MAX};
     }
-    if (is_objection && turn->now < o->settled_at) {
-        return ON_NAME_GIVEN;
-    }
-    return o->are_doubted ? ON_NAME_HELD : said;
+    return ON_NAME_GIVEN; /* this also displaces a node that has met another newcomer first */
 }
 
 uint32_t objections_take_doubted(struct objections *o, const struct members *m, const struct turn *turn)

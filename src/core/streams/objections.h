@@ -20,12 +20,21 @@ struct objections {
         uint64_t until; /* UINT64_MAX until we ask again */
     } list[OBJECTIONS_MAX];
     uint64_t settled_at; /* before this, the node may have met only other newcomers; 0 = it has seen no list yet */
+    uint64_t failed_at;  /* since then, objectors have shown our old entry as failed; 0 = not yet */
     bool are_doubted;    /* the last list has called the name free */
 };
 
-/* Weighs what one peer's list says about our name against the other lists, and returns the input for the lifecycle. */
+/* What one peer's list says about our name. */
+struct objections_word {
+    const struct hearsay_address *from;
+    bool objects;    /* it has the name at a third address */
+    bool has_failed; /* that entry has failed */
+    bool has_twin;   /* another node answers to our name, so a vote decides */
+};
+
+/* Weighs one list against the others. `said` is its own input for the lifecycle, and the result is the one that counts. */
 enum phase_input objections_weigh(struct objections *o, const struct members *m, const struct turn *turn,
-                                  const struct hearsay_address *from, enum phase_input said, bool is_objection);
+                                  const struct objections_word *word, enum phase_input said);
 /* Returns the slot of the next objector that must be asked again now, or MEMBERS_NONE. */
 uint32_t objections_take_doubted(struct objections *o, const struct members *m, const struct turn *turn);
 
