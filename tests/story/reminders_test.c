@@ -71,7 +71,10 @@ STORY(a_member_is_reminded_although_the_news_of_its_abilities_was_lost)
     start_agents(c, 40);
     struct members *m = &host_of(c, n1)->node->membership.members;
     for (uint32_t slot = 0; slot < m->used; slot++) {
-        members_at(m, slot)->is_asked = true;
+        if (slot != m->self) {
+            members_at(m, slot)->is_asked = true;
+            members_at(m, slot)->abilities = 0;
+        }
     }
 
     ask_keys(c, n1, HEARSAY_KEYS_LIST, NULL);
