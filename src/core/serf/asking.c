@@ -3,7 +3,7 @@
  * This node's own queries, and the replies to them. Who has replied is remembered as a hash of the name with a secret of the query, so that
  * nobody can make names that collide.
  */
-#include "core/serf/queries.h"
+#include "core/serf/asking.h"
 
 #include "core/base/search.h"
 #include "core/lifecycle/lifecycle.h"
@@ -25,7 +25,7 @@ static void free_own(struct own_query *own, const struct hearsay_allocator *memo
     memory_free(memory, own);
 }
 
-void queries_free_own(struct queries *q, const struct hearsay_allocator *memory)
+void asking_deinit(struct queries *q, const struct hearsay_allocator *memory)
 {
     while (q->own != NULL) {
         struct own_query *next = q->own->next;
@@ -65,7 +65,7 @@ static hearsay_err open_own(struct queries *q, struct turn *turn, enum query_kin
     return HEARSAY_OK;
 }
 
-bool queries_is_asking(const struct queries *q, enum query_kind kind)
+bool asking_is_open(const struct queries *q, enum query_kind kind)
 {
     const struct own_query *own = q->own;
     while (own != NULL && own->kind != kind) {
@@ -116,7 +116,7 @@ static bool has_replied(const struct own_query *own, const struct identity *memb
     return own->seen != NULL && *place_of(own->seen, own->seen_capacity, hash_of_sender(own, pool_name(member), flags)) != 0;
 }
 
-void queries_on_member_gone(struct queries *q, struct turn *turn, const struct members *m)
+void asking_on_member_gone(struct queries *q, struct turn *turn, const struct members *m)
 {
     for (struct own_query *own = q->own; own != NULL; own = own->next) {
         if (own->kind != QUERY_KEYS || own->seen == NULL) {
@@ -212,7 +212,7 @@ static struct own_query *find(const struct queries *q, uint32_t ticket)
     return own;
 }
 
-void queries_on_timer(struct queries *q, const struct history *notices, const struct membership *b, struct turn *turn, uint32_t ticket)
+void asking_on_timer(struct queries *q, const struct history *notices, const struct membership *b, struct turn *turn, uint32_t ticket)
 {
     struct own_query *own = find(q, ticket);
     if (own != NULL && own->rounds_left > 0) {
@@ -223,7 +223,7 @@ void queries_on_timer(struct queries *q, const struct history *notices, const st
     }
 }
 
-void queries_on_response(struct queries *q, struct turn *turn, const struct hearsay_address *place, const struct serf_response *response)
+void asking_on_response(struct queries *q, struct turn *turn, const struct hearsay_address *place, const struct serf_response *response)
 {
     bool is_ack = (response->flags & SERF_QUERY_ACK) != 0;
     struct own_query *own = q->own;
@@ -296,8 +296,8 @@ static bool fits(const struct turn *turn, const struct serf_query *query)
     return !w.is_full && w.size <= turn->options->query_bytes_max;
 }
 
-hearsay_err queries_ask(struct queries *q, struct turn *turn, const struct membership *b, enum query_kind kind,
-                        const struct hearsay_question *question, struct buffer *room, struct serf_query *query, uint32_t *ticket)
+hearsay_err asking_begin(struct queries *q, struct turn *turn, const struct membership *b, enum query_kind kind,
+                         const struct hearsay_question *question, struct buffer *room, struct serf_query *query, uint32_t *ticket)
 {
     const struct identity *self = members_at(&b->members, b->members.self)->identity;
     uint32_t members = 1 + members_count_others(&b->members);
@@ -333,7 +333,7 @@ hearsay_err queries_ask(struct queries *q, struct turn *turn, const struct membe
     return fits(turn, query) ? open_own(q, turn, kind, query, members, ticket) : HEARSAY_ERR_TOO_LARGE;
 }
 
-void queries_note_rival(struct queries *q, enum queries_rival evidence)
+void asking_note_rival(struct queries *q, enum queries_rival evidence)
 {
     q->rival.is_there = evidence == QUERIES_RIVAL_ANSWERS || (evidence == QUERIES_RIVAL_LISTED && q->rival.is_there);
     q->rival.against = evidence == QUERIES_RIVAL_NEW ? 0 : q->rival.against + (evidence == QUERIES_RIVAL_LISTED);

@@ -5,16 +5,16 @@
  * Differs: only members are answered, and only at their own address, since a query may have come far and anybody can write any address into
  * it. At most eight relays are used, whatever the query asks for. Answers take relays unasked where the direct path is known to be cut.
  */
-#include "core/serf/queries.h"
+#include "core/serf/answering.h"
 
+#include "core/serf/asking.h"
 #include "core/spread/packing.h"
 #include "core/wire/message.h"
 #include "core/wire/query_names.h"
 #include "core/wire/repair_message.h"
 #include "core/wire/serf_inner.h"
 
-#define ANSWER_ROOM 1024    /* beside the payload: names, addresses, keys of maps */
-#define RELAYS_AROUND_CUT 2 /* Serf may choose the asker as one of them */
+#define ANSWER_ROOM 1024 /* beside the payload: names, addresses, keys of maps */
 #define RELAYS_MAX 8
 #define RELAYED_UNTIL 20 /* datagrams for one input; later answers go without relays */
 #define TAKEN_UNTIL 48   /* later queries count as not heard, so gossip brings them again. 1,400 bytes hold 13 of Serf's */
@@ -44,7 +44,7 @@ static void free_kept(struct kept_query *kept, const struct hearsay_allocator *m
     memory_free(memory, kept);
 }
 
-void queries_free_kept(struct queries *q, const struct hearsay_allocator *memory)
+void answering_deinit(struct queries *q, const struct hearsay_allocator *memory)
 {
     while (q->kept != NULL) {
         struct kept_query *next = q->kept->next;
@@ -126,14 +126,14 @@ static const char *fresh_name_of(struct hearsay_bytes name)
     return NULL;
 }
 
-bool queries_is_acked_by_answer(const struct turn *turn, const struct serf_query *query)
+bool answering_acks_by_answer(const struct turn *turn, const struct serf_query *query)
 {
     bool is_diagnosis = msgpack_is(query->name, RECALL_QUERY) || msgpack_is(query->name, HEARING_QUERY) ||
                         msgpack_is(query->name, DOCUMENT_QUERY) || (turn->options->items && msgpack_is(query->name, ITEM_QUERY));
     return is_diagnosis && query->is_numbered;
 }
 
-uint64_t queries_keep(struct queries *q, struct turn *turn, const struct serf_query *query)
+uint64_t answering_keep(struct queries *q, struct turn *turn, const struct serf_query *query)
 {
     forget_old(q, turn);
     struct kept_query *kept = NULL;
@@ -160,7 +160,7 @@ uint64_t queries_keep(struct queries *q, struct turn *turn, const struct serf_qu
     kept->asker_bucket = (uint16_t)(bytes_hash(query->source_node, 0) % ASKER_BUCKETS);
     bytes_copy(kept->name, query->source_node.data, query->source_node.size);
 
-    kept->is_acked_by_answer = queries_is_acked_by_answer(turn, query);
+    kept->is_acked_by_answer = answering_acks_by_answer(turn, query);
     kept->fresh_name = fresh_name_of(query->name);
     if (kept->fresh_name != NULL && query->payload.size <= HEARSAY_EVENT_HARD_MAX) {
         keep_copy(kept, turn, query->payload);
@@ -180,7 +180,7 @@ static struct kept_query *kept_query_of(const struct queries *q, uint64_t handle
     return kept;
 }
 
-bool queries_find_kept(const struct queries *q, const struct members *m, uint64_t handle, struct serf_query *query)
+bool answering_find(const struct queries *q, const struct members *m, uint64_t handle, struct serf_query *query)
 {
     const struct kept_query *kept = kept_query_of(q, handle);
     if (kept == NULL) {
@@ -201,20 +201,20 @@ static struct serf_query query_of(const struct kept_query *kept)
                                .source_node = bytes_of(kept->name, kept->name_size)};
 }
 
-uint64_t queries_on_reminder(struct queries *q, const struct membership *b, struct turn *turn, uint32_t slot,
-                             const struct repair_reminder *reminder, struct serf_query *query)
+uint64_t answering_on_reminder(struct queries *q, const struct membership *b, struct turn *turn, uint32_t slot,
+                               const struct repair_reminder *reminder, struct serf_query *query)
 {
     struct kept_query *kept = q->kept;
     while (kept != NULL && (kept->ltime != reminder->ltime || kept->id != reminder->id)) {
         kept = kept->next;
     }
-    if (kept == NULL || slot != members_find(&b->members, bytes_of(kept->name, kept->name_size)) || queries_have_answered_enough(turn)) {
+    if (kept == NULL || slot != members_find(&b->members, bytes_of(kept->name, kept->name_size)) || answering_has_sent_enough(turn)) {
         return 0;
     }
 
     *query = query_of(kept);
     if (reminder->lacks_ack && !(kept->is_acked_by_answer && kept->is_sent)) {
-        (void)queries_answer(q, b, turn, query, SERF_QUERY_ACK, bytes_of(NULL, 0));
+        (void)answering_send(q, b, turn, query, SERF_QUERY_ACK, bytes_of(NULL, 0));
     }
     if (!reminder->lacks_answer || !kept->is_sent || kept->copy == NULL) {
         return 0;
@@ -222,7 +222,7 @@ uint64_t queries_on_reminder(struct queries *q, const struct membership *b, stru
 
     struct hearsay_bytes copy = bytes_of(kept->copy, kept->copy_size);
     if (kept->fresh_name == NULL) {
-        (void)queries_answer(q, b, turn, query, 0, copy);
+        (void)answering_send(q, b, turn, query, 0, copy);
         return 0;
     }
     if (kept->until <= turn->now) {
@@ -236,7 +236,7 @@ uint64_t queries_on_reminder(struct queries *q, const struct membership *b, stru
     return kept->handle;
 }
 
-void queries_note_answer(struct queries *q, struct turn *turn, uint64_t handle, struct hearsay_bytes payload)
+void answering_note_sent(struct queries *q, struct turn *turn, uint64_t handle, struct hearsay_bytes payload)
 {
     struct kept_query *kept = kept_query_of(q, handle);
     if (kept == NULL) {
@@ -249,7 +249,8 @@ void queries_note_answer(struct queries *q, struct turn *turn, uint64_t handle, 
     }
 }
 
-hearsay_err queries_respond(struct queries *q, const struct membership *b, struct turn *turn, uint64_t handle, struct hearsay_bytes payload)
+hearsay_err answering_respond(struct queries *q, const struct membership *b, struct turn *turn, uint64_t handle,
+                              struct hearsay_bytes payload)
 {
     struct kept_query *kept = kept_query_of(q, handle);
     if (kept == NULL || kept->until <= turn->now) {
@@ -259,13 +260,13 @@ hearsay_err queries_respond(struct queries *q, const struct membership *b, struc
         return HEARSAY_ERR_ANSWERED;
     }
     struct serf_query query = query_of(kept);
-    if (!queries_answer(q, b, turn, &query, 0, payload)) {
+    if (!answering_send(q, b, turn, &query, 0, payload)) {
         uint8_t size[8];
         bytes_put_u64(size, payload.size);
-        (void)(kept->is_numbered && queries_answer(q, b, turn, &query, SERF_QUERY_TOO_LARGE, bytes_of(size, sizeof size)));
+        (void)(kept->is_numbered && answering_send(q, b, turn, &query, SERF_QUERY_TOO_LARGE, bytes_of(size, sizeof size)));
         return turn_too_large(turn, "the encoded answer", "response_bytes_max", turn->options->response_bytes_max, "bytes");
     }
-    queries_note_answer(q, turn, handle, payload);
+    answering_note_sent(q, turn, handle, payload);
     return HEARSAY_OK;
 }
 
@@ -290,11 +291,6 @@ static bool may_relay(const struct members *m, uint32_t slot, const void *asker)
     return slot != *(const uint32_t *)asker && members_is_other_alive(m, slot, NULL) && members_speaks_version_5(members_at(m, slot));
 }
 
-uint8_t queries_relay_factor(const struct membership *b, uint32_t slot, uint8_t wanted)
-{
-    return wanted < RELAYS_AROUND_CUT && b->needs_relay != NULL && b->needs_relay(b->members.context, slot) ? RELAYS_AROUND_CUT : wanted;
-}
-
 static void send_through_relays(const struct membership *b, struct turn *turn, const struct serf_query *query, uint32_t asker,
                                 struct hearsay_bytes answer)
 {
@@ -313,7 +309,7 @@ static void send_through_relays(const struct membership *b, struct turn *turn, c
     }
 }
 
-bool queries_answer(struct queries *q, const struct membership *b, struct turn *turn, const struct serf_query *query, uint32_t flags,
+bool answering_send(struct queries *q, const struct membership *b, struct turn *turn, const struct serf_query *query, uint32_t flags,
                     struct hearsay_bytes payload)
 {
     uint8_t bytes[HEARSAY_EVENT_HARD_MAX + ANSWER_ROOM];
@@ -330,7 +326,7 @@ bool queries_answer(struct queries *q, const struct membership *b, struct turn *
     if (asker == MEMBERS_NONE || !address_same_place(members_address(&b->members, asker), &query->address)) {
         turn->counters->drop_address++;
     } else if (asker == b->members.self) {
-        queries_on_response(q, turn, &self->address, &m.response);
+        asking_on_response(q, turn, &self->address, &m.response);
     } else {
         send_user(turn, &query->address, writer_bytes(&w));
         send_through_relays(b, turn, query, asker, writer_bytes(&w));
@@ -338,13 +334,13 @@ bool queries_answer(struct queries *q, const struct membership *b, struct turn *
     return true;
 }
 
-bool queries_have_answered_enough(struct turn *turn)
+bool answering_has_sent_enough(struct turn *turn)
 {
     turn->counters->drop_ack_limit += turn->query_answers >= TAKEN_UNTIL;
     return turn->query_answers >= TAKEN_UNTIL;
 }
 
-void queries_relay(const struct membership *b, struct turn *turn, const struct serf_relay *relay)
+void answering_relay(const struct membership *b, struct turn *turn, const struct serf_relay *relay)
 {
     uint32_t slot = members_find(&b->members, relay->destination_name);
     if (slot == MEMBERS_NONE || !address_same_place(members_address(&b->members, slot), &relay->destination) ||
@@ -352,7 +348,7 @@ void queries_relay(const struct membership *b, struct turn *turn, const struct s
         turn->counters->drop_address++;
         return;
     }
-    if (!queries_have_answered_enough(turn)) {
+    if (!answering_has_sent_enough(turn)) {
         send_user(turn, &relay->destination, relay->inner);
     }
 }
