@@ -52,6 +52,16 @@ void call_text(const struct call *call, const char *name, const char **text)
     }
 }
 
+/* The header wins, because an EventSource repeats its first URL when it connects again. */
+const char *call_last_id(const struct call *call)
+{
+    const char *last_id = call->request->last_event_id;
+    if (last_id[0] == '\0') {
+        call_text(call, "since", &last_id);
+    }
+    return last_id;
+}
+
 /* A single letter is no switch: it was meant as a key. */
 void call_switch(struct call *call, const char *name, bool *is_on, const char *fault)
 {

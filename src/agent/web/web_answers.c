@@ -122,7 +122,7 @@ void web_follow_queries(struct call *call)
     if (web_refuses_name(call, WEB_RESERVED_QUERIES)) {
         return;
     }
-    (void)web_follow_name(call, ABOUT_QUERY, find_start(call->web, web_last_id(call)), next_offer);
+    (void)web_follow_name(call, ABOUT_QUERY, find_start(call->web, call_last_id(call)), next_offer);
 }
 
 /* ---- answering them ---- */
