@@ -32,7 +32,7 @@ class Arguments(unittest.TestCase):
     def start(self, number: int, **options: Any) -> Any:
         options.setdefault("bind", f"{NET}.{number}")
         node = hearsay.Node(f"n{number}", **options)
-        self.addCleanup(node.close, timeout=0.05)
+        self.addCleanup(node.close, timeout=PATIENCE if "data_dir" in options else 0.05)  # its folder is removed next
         return node
 
     def test_seeds_are_tried_until_one_answers(self) -> None:
