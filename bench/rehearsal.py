@@ -79,6 +79,8 @@ def ask_everybody(cluster: Cluster, subject: int) -> None:
 
     for _ in range(3):  # the handler fails each time, so every member has a problem to report
         cluster.run("event --coalesce=false deploy").check_returncode()
+    for number in cluster.agents:
+        cluster.wait_for(f"{name_of(number)} has its problem", lambda: "problem handler-failing" in Path(f"{number}.log").read_text())
     cluster.let_pass(2)
 
     check(cluster, "status --format json", heard_by_status)
