@@ -36,6 +36,19 @@ ln -sf "$program" "$work/build/hearsay"
 refuse examples/demo/demo_switch listen EADDRINUSE
 gives_up switch
 
+# Agents that stay are nobody's children, so strace reports how they end.
+rm "$work/build/hearsay"
+cat >"$work/build/hearsay" <<END
+#!/bin/sh
+[ "\$1" = agent ] || exec "$program" "\$@"
+exec strace -D -A -o "$work/ends.log" -e trace=none "$program" "\$@"
+END
+chmod +x "$work/build/hearsay"
+
+five_have_ended() {
+    [ "$(grep -c '^+++' "$work/ends.log")" -ge 5 ]
+}
+
 refuse examples/demo/demo_switch setsockopt EPERM
 run_tour --stay || fail 'the tour needs a socket option'
 eval "$(grep '^  export ' "$work/demo.log")"
@@ -44,3 +57,5 @@ act 'the printed command stops the agents' sh -c "$(grep '^  kill ' "$work/demo.
 
 [ "$alive" = 5 ] || fail "$alive of 5 agents have stayed"
 within 'the agents stop' not "$program" members
+within 'all five have ended' five_have_ended
+act 'none has crashed' not has_line "$work/ends.log" 'killed by SIG(ILL|TRAP|ABRT|BUS|FPE|SEGV)'

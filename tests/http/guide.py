@@ -15,9 +15,12 @@ from pathlib import Path
 
 from api import ROOT, meet, start
 from guide_worker import JOBS, NODE, WORKER, Worker, share
-from stage import DIRECT, NET, PATIENCE_S, play, within
+from stage import CRASHES, DIRECT, NET, PATIENCE_S, play, within
 
 BLOCKS = re.findall(r"^```(\w+)\n(.*?)^```$", (ROOT / "doc/other-languages.md").read_text(), re.M | re.S)
+# As on the page, also after a failure. The shell passes on the exit code of a job that has crashed.
+LAST_STEP = f"""jobs=$(jobs -p); kill $jobs
+for job in $jobs; do wait $job; code=$?; case $code in {"|".join(str(128 + crash) for crash in CRASHES)}) exit $code; esac; done"""
 
 
 class Shell:
@@ -28,7 +31,7 @@ class Shell:
         (folder / "node").symlink_to(NODE)
         variables = {"PATH": f"{folder}:{os.environ['PATH']}", "HEARSAY_RPC_ADDR": f"{NET}.1", "no_proxy": "*"}
         self.process = stage.spawn("shell", ["bash"], variables, stdin=subprocess.PIPE, stdout=subprocess.PIPE, cwd=stage.work, text=True)
-        stage.callback(self.process.communicate, "kill $(jobs -p); wait", PATIENCE_S)  # the page's last step, also after a failure
+        stage.callback(self.process.communicate, LAST_STEP, PATIENCE_S)
 
     def type(self, command):
         print(f"{command}\nprintf '\\n<done>\\n'", file=self.process.stdin, flush=True)
