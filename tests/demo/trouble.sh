@@ -9,11 +9,13 @@ program=$(realpath "$1") demo=$(dirname "$0")/../../examples/demo.sh
 strace -o /dev/null true || skip 'strace is missing, or may not trace'
 mkdir -p "$work/build/examples/demo" "$work/tmp"
 
+# Without the filter, strace stops a process at every system call, and on a busy machine an agent then needs seconds for an answer.
+trace="strace -D -f --seccomp-bpf -A -o '$work/ends.log'"
+
 # Gives the demo a version of this program in which a system call fails.
 refuse() { # FILE CALL ERROR
     rm -f "$work/build/$1"
-    printf '#!/bin/sh\nexec strace -D -o /dev/null -e trace=%s -e inject=%s:error=%s "%s" "$@"\n' "$2" "$2" "$3" "${program%/*}/$1" \
-        >"$work/build/$1"
+    printf '#!/bin/sh\nexec %s -e trace=%s -e inject=%s:error=%s "%s" "$@"\n' "$trace" "$2" "$2" "$3" "${program%/*}/$1" >"$work/build/$1"
     chmod +x "$work/build/$1"
 }
 
@@ -41,21 +43,21 @@ rm "$work/build/hearsay"
 cat >"$work/build/hearsay" <<END
 #!/bin/sh
 [ "\$1" = agent ] || exec "$program" "\$@"
-exec strace -D -A -o "$work/ends.log" -e trace=none "$program" "\$@"
+exec $trace -e trace=bind "$program" "\$@"
 END
 chmod +x "$work/build/hearsay"
 
-five_have_ended() {
-    [ "$(grep -c '^+++' "$work/ends.log")" -ge 5 ]
-}
-
 refuse examples/demo/demo_switch setsockopt EPERM
-run_tour --stay || fail 'the tour needs a socket option'
+run_tour --stay || fail 'the tour fails without socket options'
 eval "$(grep '^  export ' "$work/demo.log")"
 alive=$("$program" members --status alive | wc -l)
+stayers=$(cat "$work"/tmp/*/*.pid) || fail 'the demo has left no pid files'
 act 'the printed command stops the agents' sh -c "$(grep '^  kill ' "$work/demo.log")"
 
+act 'an option was refused' has_line "$work/ends.log" 'EPERM.*INJECTED'
 [ "$alive" = 5 ] || fail "$alive of 5 agents have stayed"
 within 'the agents stop' not "$program" members
-within 'all five have ended' five_have_ended
+for stayer in $stayers; do
+    within "process $stayer has ended" has_line "$work/ends.log" "(^|[^0-9])$stayer +[+]{3} "
+done
 act 'none has crashed' not has_line "$work/ends.log" 'killed by SIG(ILL|TRAP|ABRT|BUS|FPE|SEGV)'
