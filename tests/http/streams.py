@@ -116,6 +116,19 @@ def quiet_streams_resume(stage):
         assert stream.next()[0] == "listed" and stream.last_id
 
 
+def httpx_sse_gets_no_empty_first_message(stage):
+    a = start(stage)
+    meet(a)
+    httpx = {"User-Agent": "python-httpx/0.28.1"}
+
+    for target, method, changed in ("/v1/kv/config/?watch", "PUT", "/v1/kv/config/a"), ("/v1/events", "POST", "/v1/events/deploy"):
+        assert list(Stream(a, target, headers=httpx).read_fields()) == ["id"]
+
+        stream = Stream(a, target, headers={**httpx, "Accept": "text/event-stream"})
+        call(a, method, changed, "1")
+        assert "data" in stream.read_fields()
+
+
 def stalled_clients_cost_little_and_delay_nobody(stage):
     def stall(request):
         client = stage.enter_context(socket.socket())
@@ -284,4 +297,5 @@ def unsent_answers_are_limited(stage):
 
 play([a_scoped_token_follows_one_name_and_resumes, a_follower_is_told_what_it_may_have_missed, stalled_clients_cost_little_and_delay_nobody,
       quiet_streams_resume, answers_come_together_or_one_by_one, the_first_answer_that_fits_counts, a_stream_of_queries_resumes_within_one_run,
-      open_queries_are_limited_and_outlive_their_askers, a_busy_asker_does_not_displace_the_query_of_another, unsent_answers_are_limited])
+      open_queries_are_limited_and_outlive_their_askers, a_busy_asker_does_not_displace_the_query_of_another, unsent_answers_are_limited,
+      httpx_sse_gets_no_empty_first_message])
