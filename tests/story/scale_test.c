@@ -320,6 +320,27 @@ STORY(the_last_two_hosts_of_a_site_are_not_the_only_accusers_of_the_others)
     expect_agree_within(c, seconds(13), from_to(29, 60));
 }
 
+/* All successors of a survivor on the rings may be among the failed. */
+STORY(the_last_four_hosts_of_a_site_get_their_accusations_out)
+{
+    nodes failed = from_to(1, 30) & ~from_to(13, 16);
+    start_calm(c, have_two_sites);
+    switch_off(c, failed);
+    expect_agree_within(c, seconds(13), from_to(1, 60) & ~failed);
+
+    for (unsigned i = 1; i <= 30; i++) {
+        if ((failed & n(i)) == 0) {
+            continue;
+        }
+
+        unsigned informed = 0;
+        for (unsigned k = 31; k <= 60; k++) {
+            informed += last_cause(c, n(k), HEARSAY_MEMBER_FAILED, n(i)).confirmations == 2;
+        }
+        expect(c, informed > 15, "most of the other site have heard three accusers of n%u, and not just %u", i, informed);
+    }
+}
+
 STORY(sites_of_any_size_get_news_and_are_watched)
 {
     start_calm(c, have_uneven_sites);
