@@ -187,7 +187,7 @@ def debug_leaves_out_wide_files_that_take_too_long(stage: Stage) -> None:
 
     done = asker.call("debug", str(stage.work / "all.tar.gz"))
     assert re.search("members.json: only this agent's .* would take more than 30 s", done.stderr), done.stderr
-    assert count_files(stage) == {**dict.fromkeys(OWN_FILES, 105), **dict.fromkeys(WIDE_FILES, 1)}, count_files(stage)
+    assert count_files(stage) == {**dict.fromkeys(OWN_FILES, 105), **dict.fromkeys(WIDE_FILES, 1), "store.json": 105}, count_files(stage)
 
 
 enter(FIREWALL)
