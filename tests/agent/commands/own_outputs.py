@@ -34,6 +34,13 @@ def a_backup_continues_a_file(stage: Stage) -> None:
         assert text.startswith('{"backup":1') and text.endswith('{"entries":0}\n'), text
 
 
+def the_caller_reads_its_temporary_file_back(stage: Stage) -> None:
+    a, link = Agent(stage, "a", 1).start(), link_to(stage, 7)
+    script = f'exec 7<>{stage.work}/file; rm {stage.work}/file; "$@" >/dev/null; cat <&7'
+    for words, end in (["kv", "backup", "--rpc-addr", a.ip], '{"entries":0}'), (["sim", "spread", "--nodes", "10", "--plot"], "</svg>"):
+        assert end in call(["sh", "-ec", script, "sh", sys.argv[1], *words, link], check=True).stdout
+
+
 def a_backup_goes_into_a_socket(stage: Stage) -> None:
     a = Agent(stage, "a", 1).start()
     ours, theirs = socket.socketpair()
@@ -86,4 +93,4 @@ def the_simulator_continues_a_file(stage: Stage) -> None:
 
 play([a_backup_continues_a_file, a_backup_goes_into_a_socket, a_backup_waits_for_the_reader_of_a_non_blocking_pipe,
       the_event_log_keeps_what_its_file_has, the_event_log_goes_into_a_socket, the_event_log_stays_out_of_the_agents_own_descriptors,
-      the_simulator_continues_a_file])
+      the_simulator_continues_a_file, the_caller_reads_its_temporary_file_back])
