@@ -24,8 +24,8 @@ struct line {
 const char *line_read(struct line *line, const json_t *object);
 /* Likewise from text; the caller releases *object. The key is empty for a blank line, and for a backup's lines without a value. */
 const char *line_parse(struct line *line, json_t **object, const char *text, size_t size, bool is_backup);
-/* Is this a backup's first or last line, and not an entry that has lost its value? */
-bool line_is_frame(const json_t *object);
+/* Is this a backup's first or last line or a comment, and not an entry that has lost its value? */
+bool line_is_frame(json_t *object);
 void line_write(FILE *out, const struct kv_item *item);
 
 #endif

@@ -49,13 +49,16 @@ def a_wrong_line_changes_nothing(stage: Stage) -> None:
         assert a.run("kv list") == before
 
 
-def a_plain_restore_skips_a_line_without_a_value(stage: Stage) -> None:
+def a_comment_may_replace_an_entry(stage: Stage) -> None:
     a, file = backed_up(stage)
     lines = file.read_text().splitlines()
     file.write_text("\n".join([lines[0], '{"comment":"left out"}', *lines[2:]]))
     a.run("kv delete", "web/title")
     a.run("kv restore", str(file))
     assert "web/title" in keys_of(a)
+
+    a.run("kv restore", "--exact", str(file))
+    assert keys_of(a) == KEYS - {"app/mode"}
 
 
 def a_read_error_deletes_nothing(stage: Stage) -> None:
@@ -83,5 +86,5 @@ def a_file_that_is_overwritten_meanwhile_deletes_nothing(stage: Stage) -> None:
     assert keys_of(a) == KEYS | {"later"}
 
 
-play([keys_may_be_in_any_order, a_wrong_line_changes_nothing, a_plain_restore_skips_a_line_without_a_value,
+play([keys_may_be_in_any_order, a_wrong_line_changes_nothing, a_comment_may_replace_an_entry,
       a_read_error_deletes_nothing, a_file_that_is_overwritten_meanwhile_deletes_nothing])
