@@ -7,6 +7,7 @@
 
 #include "core/base/memory.h"
 #include "core/base/search.h"
+#include "core/lifecycle/lifecycle.h"
 #include "core/turn/outbox.h"
 #include "core/wire/message.h"
 
@@ -185,6 +186,7 @@ static void update_fact(struct history *h, const struct turn *turn, struct histo
         sketch_toggle(h->sketch, s->fact);
         sketch_toggle(h->sketch, fact);
         s->fact = fact;
+        s->has_aged_apart = fact == 0 && turn->population <= 1 && turn->lifecycle->phase != PHASE_ALONE;
     }
 }
 

@@ -52,6 +52,7 @@ struct history_sender {
     bool is_followed;                 /* we have had one of its messages, so all later ones concern us */
     bool has_successor;               /* a later life of the sender waits for this one */
     bool is_age_restored;             /* last_at may leave out our downtime */
+    bool has_aged_apart;              /* its fact expired while we were without our cluster */
     struct gap search;                /* for the number `next`, while next < end */
     uint8_t name_size;
     char name[]; /* as we first heard it. A sender that restarts under another name puts the new one into its stamps */
