@@ -62,12 +62,6 @@ const char *call_last_id(const struct call *call)
     return last_id;
 }
 
-bool call_takes_id_for_message(const struct call *call)
-{
-    const struct http_request *request = call->request;
-    return bytes_begin_with(bytes_of_string(request->user_agent), "python-httpx/") && strcmp(request->accept, "text/event-stream") == 0;
-}
-
 /* A single letter is no switch: it was meant as a key. */
 void call_switch(struct call *call, const char *name, bool *is_on, const char *fault)
 {
