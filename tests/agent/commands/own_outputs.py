@@ -40,6 +40,10 @@ def the_caller_reads_its_temporary_file_back(stage: Stage) -> None:
     for words, end in (["kv", "backup", "--rpc-addr", a.ip], '{"entries":0}'), (["sim", "spread", "--nodes", "10", "--plot"], "</svg>"):
         assert end in call(["sh", "-ec", script, "sh", sys.argv[1], *words, link], check=True).stdout
 
+    with (stage.work / "backup").open("w+") as file:
+        call([sys.argv[1], "kv", "backup", "--rpc-addr", a.ip, f"/proc/self/fd/{file.fileno()}"], pass_fds=[file.fileno()], check=True)
+        assert not fcntl.fcntl(file, fcntl.F_GETFL) & os.O_APPEND, "the caller could not overwrite it"
+
 
 def a_backup_goes_into_a_socket(stage: Stage) -> None:
     a = Agent(stage, "a", 1).start()

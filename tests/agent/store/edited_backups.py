@@ -52,7 +52,7 @@ def a_wrong_line_changes_nothing(stage: Stage) -> None:
 def a_comment_may_replace_an_entry(stage: Stage) -> None:
     a, file = backed_up(stage)
     lines = file.read_text().splitlines()
-    file.write_text("\n".join([lines[0], '{"comment":"left out"}', *lines[2:]]))
+    file.write_text("\n".join([lines[0], '{"comment":"left out","keys_removed":1}', *lines[2:]]))
     a.run("kv delete", "web/title")
     a.run("kv restore", str(file))
     assert "web/title" in keys_of(a)
