@@ -313,17 +313,9 @@ static void half_know_of_sites(struct story *c, struct hearsay_options *options,
     options->site_tag = number % 2 == 0 ? options->site_tag : NULL;
 }
 
-STORY(the_last_two_hosts_of_a_site_are_not_the_only_accusers_of_the_others)
+static void lose_a_site_except(struct story *c, nodes survivors)
 {
-    start_calm(c, have_two_sites);
-    switch_off(c, from_to(1, 28));
-    expect_agree_within(c, seconds(13), from_to(29, 60));
-}
-
-/* All successors of a survivor on the rings may be among the failed. */
-STORY(the_last_four_hosts_of_a_site_get_their_accusations_out)
-{
-    nodes failed = from_to(1, 30) & ~from_to(13, 16);
+    nodes failed = from_to(1, 30) & ~survivors;
     start_calm(c, have_two_sites);
     switch_off(c, failed);
     expect_agree_within(c, seconds(13), from_to(1, 60) & ~failed);
@@ -339,6 +331,17 @@ STORY(the_last_four_hosts_of_a_site_get_their_accusations_out)
         }
         expect(c, informed > 15, "most of the other site have heard three accusers of n%u, and not just %u", i, informed);
     }
+}
+
+STORY(the_last_two_hosts_of_a_site_are_not_the_only_accusers_of_the_others)
+{
+    lose_a_site_except(c, from_to(13, 14));
+}
+
+/* All successors of a survivor on the rings may be among the failed. */
+STORY(the_last_four_hosts_of_a_site_get_their_accusations_out)
+{
+    lose_a_site_except(c, from_to(13, 16));
 }
 
 STORY(sites_of_any_size_get_news_and_are_watched)
