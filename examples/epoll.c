@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The core alone, on bare epoll: no libuv, no threads.    epoll NAME IP [PEER_IP]    (everybody on port 7946) */
+ * The core alone, on bare epoll: no libuv, no threads.    epoll NAME IP [PEER_IP]    (everybody on port 7946)
+ * It has no encryption, ignores short writes and never repeats a join. For a real member on your own event loop, see any_loop.c. */
 #include "plain_sockets.h"
 #include <hearsay/hearsay.h>
 
@@ -41,13 +42,12 @@ int main(int argc, char **argv)
     struct hearsay_options options;
     struct hearsay_output output;
     struct hearsay_target peer = {.address = address_of(argv[argc - 1])};
-    uint32_t ticket;
     hearsay_options_lan(&options);
     options.name = argv[1], options.seed = now();
     options.advertise = address_of(argv[2]);
     open_sockets(&options.advertise);
     struct hearsay_node *node = hearsay_create(&options, now(), NULL);
-    hearsay_err err = argc > 3 ? hearsay_join(node, now(), &peer, 1, false, &ticket) : HEARSAY_OK;
+    hearsay_err err = argc > 3 ? hearsay_join(node, now(), &peer, 1, false, NULL) : HEARSAY_OK;
     for (struct epoll_event event; err == HEARSAY_OK;) {
         for (; hearsay_next_output(node, &output); carry_out(&output)) {
         }
