@@ -12,7 +12,7 @@ import sys
 import threading
 import time
 import unittest
-from typing import Any
+from typing import Any, Callable
 from unittest import mock
 
 import hearsay
@@ -117,6 +117,24 @@ class Reads(unittest.TestCase):
                 time.sleep(0.05)  # a read that met the node awake would be posted anyway, and prove nothing
                 until(lambda: self.node.owners("key", tag="role", value=role) == ["b"])
                 self.assertIn({"role": role}, [event.tags for event in iter(lambda: self.node.wait(0), None)])
+
+    def test_a_loop_of_lookups_lets_other_threads_run(self) -> None:
+        """Python forces no switch here, so the other thread runs only if a lookup releases the GIL. A posted lookup would always do so."""
+        self.addCleanup(sys.setswitchinterval, sys.getswitchinterval())
+        sys.setswitchinterval(2 * PATIENCE)
+
+        def ran_during_a_direct(look_up: Callable[[str], object]) -> bool:
+            with concurrent.futures.ThreadPoolExecutor() as pool, mock.patch.object(channel, "post", wraps=channel.post) as post:
+                other, post.called = pool.submit(time.sleep, 0.002), True
+                while not other.done():
+                    post.called = False
+                    look_up("key")
+                return not post.called
+
+        channel = self.node._channel
+        if HAS_DIRECT_READS:
+            until(lambda: ran_during_a_direct(self.node.owners))
+            until(lambda: ran_during_a_direct(self.node.store.get))
 
     def test_a_signal_handler_may_read_during_a_read(self) -> None:
         seen: list[bytes] = []
