@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: MIT
+"""The store as a mapping, while its keys come and go."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+import unittest
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+from unittest import mock
+
+import hearsay
+from hearsay import Completeness, Update
+from test_hearsay import PATIENCE, until
+
+
+class Mapping(unittest.TestCase):
+    def start(self, name: str, **options: Any) -> hearsay.Node:
+        node = hearsay.Node(name, bind="127.0.0.1:0", store=True, leave_propagate_ms=0, **options)
+        self.addCleanup(node.close, timeout=0.05)
+        return node
+
+    def setUp(self) -> None:
+        self.node = self.start("a")
+        self.store = self.node.store
+        self.store.update(a=b"1", b=b"2", c=b"3")
+
+    def expire(self, key: str) -> None:
+        self.store.put(key, b"", ttl=0.001)
+        until(lambda: key not in self.store)
+
+    @contextmanager
+    def expiring_after(self, call: str, key: str) -> Iterator[None]:
+        """The key expires as soon as the channel has answered this call once."""
+        channel = self.node._channel
+
+        def answer_and_expire(*arguments: Any) -> Any:
+            delattr(channel, call)
+            answer = getattr(channel, call)(*arguments)
+            self.expire(key)
+            return answer
+
+        setattr(channel, call, answer_and_expire)
+        yield
+        self.assertNotIn(call, vars(channel))
+
+    def test_views_skip_a_key_that_expires_during_the_loop(self) -> None:
+        items, values = iter(self.store.items()), iter(self.store.values())
+        self.assertEqual((next(items), next(values)), (("a", b"1"), b"1"))
+
+        self.expire("b")
+        self.assertEqual((list(items), list(values)), ([("c", b"3")], [b"3"]))
+
+        with self.expiring_after("collect", "a"):
+            self.assertIn(b"3", self.store.values())
+        self.assertEqual(self.store, {"c": b"3"})
+
+    def test_pop_gives_a_value_that_expires_meanwhile(self) -> None:
+        with self.expiring_after("read", "a"):
+            self.assertEqual(self.store.pop("a", None), b"1")
+
+        self.assertEqual((self.store.pop("a", None), self.store.pop("b"), list(self.store)), (None, b"2", ["c"]))
+        self.assertRaises(KeyError, self.store.pop, "b")
+
+    def test_popitem_fails_only_if_the_store_is_empty(self) -> None:
+        with self.expiring_after("collect", "a"):
+            self.assertEqual(self.store.popitem(), ("b", b"2"))
+
+        self.assertEqual(self.store.popitem(), ("c", b"3"))
+        self.assertRaises(KeyError, self.store.popitem)
+
+    def test_clear_leaves_only_the_services_of_others(self) -> None:
+        other = self.start("other")
+        other.join(self.node.address)
+        other.store.put("_service/other/web", b"", copies=2)
+        self.store["_service/a/web"] = b""
+
+        with self.expiring_after("collect", "a"):
+            self.store.clear()
+        self.assertEqual((list(self.store), len(self.store)), (["_service/other/web"], 1))
+
+    def test_len_lists_no_keys_unless_the_library_is_older(self) -> None:
+        del self.store["a"]
+        with mock.patch.object(self.node._channel, "collect", side_effect=AssertionError):
+            self.assertEqual(len(self.store), 2)
+
+        ask = self.node._channel.ask
+        with mock.patch.object(self.node._channel, "ask", lambda _: ask("a call of a later release")):
+            self.assertEqual(len(self.store), 2)
+
+        with hearsay.Node("without", bind="127.0.0.1:0", leave_propagate_ms=0) as without:
+            self.assertEqual(len(without.store), 0)
+        self.assertRaises(hearsay.Closed, len, without.store)
+
+    def test_len_omits_expired_keys_that_have_no_tombstones_yet(self) -> None:
+        """One turn of the node makes at most 1,024 tombstones. Calls that are posted together run before its next timer."""
+        channel = self.node._channel
+
+        def write_many(_: int) -> None:
+            for number in range(2500):
+                channel.post("put", [b"%d" % number, b""], [500, 1])
+            channel.post("run", function=pause)
+            channel.post("put", [b"d", b"4"], [0, 1])
+            counts.append(channel.post("key_count"))
+
+        counts: list[Any] = []
+        pause = hearsay.native.ON_RUN(lambda _: time.sleep(0.6))
+        self.node.call(write_many)
+        self.assertEqual((counts[0].get(), list(self.store)), (4, ["a", "b", "c", "d"]))
+
+    def test_completeness_tells_whether_keys_may_be_missing(self) -> None:
+        waiting = self.start("waiting", min_members=2)
+        self.assertEqual(self.store.completeness, Completeness.COMPLETE)
+        self.assertNotEqual(waiting.store.completeness, Completeness.COMPLETE)
+
+        waiting.join(self.node.address)
+        until(lambda: waiting.store.completeness == Completeness.COMPLETE)
+        self.assertEqual(dict(waiting.store.items()), {"a": b"1", "b": b"2", "c": b"3"})
+
+    def test_a_task_watches_until_the_node_closes(self) -> None:
+        async def watch() -> list[Update]:
+            updates = []
+            async for update in self.store.watch("b"):
+                updates.append(update)
+                await (self.node.aio.close() if update.value is None else self.node.aio.delete("b"))
+            return updates
+
+        self.assertEqual(asyncio.run(asyncio.wait_for(watch(), PATIENCE)), [Update("b", b"2"), Update("b", None)])
+
+
+if __name__ == "__main__":
+    unittest.main()
