@@ -12,6 +12,7 @@ import weakref
 from collections.abc import Iterable, Iterator
 from typing import Callable
 
+from .arguments import as_bytes, as_truth
 from .errors import Error
 from .native import Bytes, bytes_of, library
 from .native_repair import LAST_POSITION, Row, Step, check, listed_row, range_of, unsigned
@@ -27,10 +28,11 @@ class Difference(enum.IntEnum):
 
 def fingerprint(secret: bytes, *fields: bytes) -> int:
     """A keyed hash of 64 bits, for positions and fingerprints. It is never 0, and equals hearsay_hash in C."""
+    secret, parts = as_bytes("secret", secret), [as_bytes("each field", field) for field in fields]
     if len(secret) != 16:
         raise ValueError(f"the secret has {len(secret)} bytes; use 16")
     result = c.c_uint64()
-    check(library.hearsay_hash(secret, (Bytes * len(fields))(*map(bytes_of, fields)), len(fields), c.byref(result)))
+    check(library.hearsay_hash(secret, (Bytes * len(parts))(*map(bytes_of, parts)), len(parts), c.byref(result)))
     return result.value
 
 
@@ -43,6 +45,7 @@ class Sums:
         if saved is None:
             check(library.hearsay_sums_create(range_of(first, last), unsigned("expected_rows", expected_rows), None, c.byref(self._sums)))
         else:
+            saved = as_bytes("saved", saved)
             check(library.hearsay_sums_load(saved, len(saved), None, c.byref(self._sums)))
         weakref.finalize(self, library.hearsay_sums_destroy, self._sums).atexit = False
 
@@ -83,6 +86,7 @@ class Sums:
 
         list_rows is as Table.list. send and receive are as sendall and recv of a socket.
         """
+        is_first = as_truth("is_first", is_first)
         comparison, step = c.c_void_p(), Step()
         with self._lock:
             check(library.hearsay_comparison_create(self._sums, range_of(first, last), is_first, secrets.randbits(32), c.byref(comparison)))
@@ -105,5 +109,7 @@ class Sums:
     def _receive(self, comparison: c.c_void_p, data: bytes) -> None:
         if not data:
             raise Error("the connection ended before the comparison did; compare again")
+
+        data = as_bytes("the result of receive", data)
         with self._lock:
             check(library.hearsay_comparison_receive(comparison, data, len(data)))

@@ -9,7 +9,7 @@ import time
 from typing import TYPE_CHECKING, Optional
 
 from . import native
-from .arguments import as_bytes
+from .arguments import as_bytes, as_span, as_truth
 from .errors import Busy, Closed, Error
 from .events import Event, EventType
 from .inbox import Result
@@ -37,7 +37,7 @@ class Delivery:
 
     def wait(self, timeout: Optional[float] = None) -> bool:
         """Returns `arrived`, or raises TimeoutError."""
-        self._end.wait(timeout)
+        self._end.wait(as_span("timeout", timeout))
         if self.arrived is None:
             raise TimeoutError(f"the message is still under way after {timeout} s")
         return self.arrived
@@ -54,7 +54,7 @@ class Messages:
     def send(self, member: str, payload: bytes, reliable: bool) -> Steps[Delivery]:
         texts = [native.name_of(member, "member"), as_bytes("payload", payload)]
         delivery, channel = Delivery(), self._node._channel
-        if not reliable:
+        if not as_truth("reliable", reliable):
             yield channel.post("send_best_effort", texts)
             delivery._finish(False, "nobody confirms a best-effort message")
         while reliable:

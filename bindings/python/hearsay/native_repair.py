@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import ctypes as c
 
+from .arguments import as_int
 from .errors import Error
 from .native import Bytes, library
 
@@ -90,6 +91,7 @@ def check(err: int) -> None:
 
 def unsigned(name: str, value: int, bits: int = 64) -> int:
     """ctypes would cut a number that does not fit, without a word."""
+    value = as_int(name, value)
     if value >> bits != 0:
         raise ValueError(f"{name} is {value}; use 0 to 2**{bits} - 1")
     return value
