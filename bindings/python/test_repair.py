@@ -5,8 +5,10 @@ from __future__ import annotations
 
 import concurrent.futures
 import socket
+import threading
 import unittest
 from collections.abc import Iterable, Sequence
+from unittest import mock
 
 import hearsay
 from test_hearsay import until
@@ -60,6 +62,41 @@ class Repair(unittest.TestCase):
     def test_fingerprints_never_change(self) -> None:
         self.assertEqual(hearsay.fingerprint(bytes(range(16)), b"key", b"", b"value"), 0x9DD78B39066B0E0E)  # from openssl mac SIPHASH
         self.assertNotEqual(hearsay.fingerprint(bytes(16), b"ab", b"c"), hearsay.fingerprint(bytes(16), b"a", b"bc"))
+
+    def test_equal_rows_have_equal_roots_whatever_their_history(self) -> None:
+        ours, theirs = hearsay.Sums(), hearsay.Sums()
+        for change in (1, 0, 5), (2, 0, 6):
+            ours.change(*change)
+        for change in (2, 0, 6), (1, 0, 4):
+            theirs.change(*change)
+        self.assertNotEqual(ours.root, theirs.root)
+
+        theirs.change(1, 4, 5)
+        self.assertEqual((ours.root, hearsay.Sums(saved=ours.save()).root), (theirs.root, theirs.root))
+
+    def test_a_table_forgets_its_tombstones_when_they_have_settled(self) -> None:
+        class Forgetful(Flags):
+            def settled(self, moment: int) -> Iterable[hearsay.Change]:
+                if moment >= deleted_at and 2 in self.rows:
+                    return [hearsay.Change(2, self.rows.pop(2), 0)]
+                return super().settled(moment)
+
+        table = Forgetful({1: 1, 2: 1})
+        with hearsay.Node("a", bind="127.0.0.1:0", leave_propagate_ms=0) as node:
+            deleted_at = node.moment()
+            with hearsay.ReplicatedSet(node, "flags", table, last=99, replicas=1, interval=0.02, delay=0) as flags:
+                until(lambda: table.rows == {1: 1} and flags.stats().rows == 1)
+                self.assertGreaterEqual(flags.stats().settled, deleted_at)
+                self.assertEqual((list(table.settled(node.moment())), flags.stats().requests_failed), ([], 0))
+
+    def test_a_failed_open_leaves_nothing_behind(self) -> None:
+        with hearsay.Node("a", bind="127.0.0.1:0", leave_propagate_ms=0) as node:
+            with mock.patch.object(threading.Thread, "start", side_effect=RuntimeError("can't start new thread")):
+                self.assertRaises(RuntimeError, hearsay.ReplicatedSet, node, "failed", Flags({}))
+            self.assertRaisesRegex(hearsay.Error, "range", hearsay.ReplicatedSet, node, "failed", Flags({}), first=2, last=1)
+
+            until(lambda: "hearsay set failed" not in [thread.name for thread in threading.enumerate()])
+            hearsay.ReplicatedSet(node, "failed", Flags({})).close()
 
     def test_wrong_use(self) -> None:
         self.assertRaisesRegex(ValueError, "position is -1", hearsay.Sums().change, -1, 0, 1)

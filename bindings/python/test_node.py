@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: MIT
+"""The start and the end of a node, and the calls that give a program the C library."""
+
+from __future__ import annotations
+
+import ctypes as c
+import os
+import tempfile
+import threading
+import unittest
+from typing import Any
+from unittest import mock
+
+import hearsay
+from hearsay import EventType, native
+from hearsay.native import library
+from test_hearsay import PATIENCE
+
+
+class NodeTest(unittest.TestCase):
+    def start(self, name: str, **options: Any) -> hearsay.Node:
+        node = hearsay.Node(name, bind="127.0.0.1:0", leave_propagate_ms=0, **options)
+        self.addCleanup(node.close)
+        return node
+
+
+class Start(NodeTest):
+    def test_a_lack_of_memory_is_an_error(self) -> None:
+        with mock.patch.object(library, "hearsay_settings_create", return_value=None):
+            self.assertRaisesRegex(hearsay.Error, "out of memory", self.start, "a")
+            self.assertRaisesRegex(hearsay.Error, "out of memory", self.start, "a", data_dir=None)
+
+    def test_a_failed_start_frees_its_folder(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            call = library.hearsay_thread_call
+            with mock.patch.object(library, "hearsay_thread_call", lambda *it: b"out of memory" if it[1].name == b"join" else call(*it)):
+                self.assertRaisesRegex(hearsay.Error, "out of memory", self.start, "a", items_dir=folder, seeds="127.0.0.1:1")
+            self.start("a", items_dir=folder).close()
+
+    def test_a_node_behind_nat_listens_everywhere_unless_a_host_is_called_none(self) -> None:
+        def default_bind(hosts: str, own_name: str) -> object:
+            with mock.patch("hearsay.node.open", mock.mock_open(read_data=hosts), create=True):
+                with mock.patch.object(os, "uname", return_value=mock.Mock(nodename=own_name)):
+                    with mock.patch("hearsay.node.create_settings", side_effect=InterruptedError) as create:
+                        self.assertRaises(InterruptedError, hearsay.Node, "a", advertise="none")
+            return create.call_args.args[0]["bind"]
+
+        self.assertEqual(default_bind("127.0.0.1 localhost # none other\n", "web"), "0.0.0.0")
+        self.assertEqual(default_bind("127.0.0.1 localhost none\n", "web"), "127.0.0.1")
+        self.assertEqual(default_bind("", "none"), "127.0.0.1")
+
+
+class Library(NodeTest):
+    def test_call_runs_on_the_nodes_thread_and_passes_on_the_outcome(self) -> None:
+        node, error = self.start("a"), ValueError()
+        self.assertNotEqual(node.call(lambda _: threading.get_ident()), threading.get_ident())
+        self.assertIs(node.call(lambda _: error), error)
+        self.assertRaises(ZeroDivisionError, node.call, lambda uv: uv / 0)
+
+        node.close()
+        self.assertRaises(hearsay.Closed, node.call, str)
+
+    def test_check_raises_the_librarys_error(self) -> None:
+        node = self.start("a")
+
+        def send(payload: bytes) -> None:
+            node.check(lambda uv: library.hearsay_uv_send_event(c.c_void_p(uv), b"deploy", payload, c.c_size_t(len(payload)), False))
+
+        send(b"v7")
+        self.assertRaisesRegex(hearsay.Error, "event_bytes_max allows 512 bytes", send, bytes(600))
+        node.close()
+        self.assertEqual([event.payload for event in node if event.type == EventType.USER_EVENT], [b"v7"])
+
+    def test_request_gives_the_events_of_its_ticket(self) -> None:
+        def put(uv: int, ticket: c.c_uint32) -> object:
+            key, value = native.bytes_of(b"key"), native.bytes_of(b"value")
+            return library.hearsay_uv_put(c.c_void_p(uv), key, value, c.c_uint64(0), 1, c.byref(ticket))
+
+        node = self.start("a", store=True)
+        results = node.request(put, EventType.PUT_DONE)
+        done = results.take(PATIENCE)
+        self.assertEqual((done.type, done.is_ok, done.copies, list(results)), (EventType.PUT_DONE, True, 1, []))
+        self.assertEqual(node.store["key"], b"value")
+        self.assertRaisesRegex(hearsay.Error, "store", self.start("b").request, put, EventType.PUT_DONE)
+
+    def test_numbers_of_a_newer_library_get_a_name(self) -> None:
+        self.assertEqual((EventType(250).name, EventType(250).value, hearsay.Reason(250).name), ("UNKNOWN_250", 250, "UNKNOWN_250"))
+        self.assertRaises(ValueError, EventType, "MEMBER_JOIN")
+
+
+if __name__ == "__main__":
+    unittest.main()
