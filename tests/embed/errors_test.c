@@ -116,6 +116,10 @@ static void a_ticket_may_be_null(void **state)
     assert_int_equal(hearsay_join(node, 2, &(struct hearsay_target){.address = somewhere}, 1, false, NULL), HEARSAY_OK);
     assert_int_equal(hearsay_query(node, 2, &(struct hearsay_question){.name = "q"}, NULL), HEARSAY_OK);
     assert_int_equal(hearsay_query_keys(node, 2, HEARSAY_KEYS_LIST, NULL, 0, NULL), HEARSAY_OK);
+    assert_int_equal(hearsay_add_seeds(node, 2, HEARSAY_SEEDS_REPEATED, 1, false, false, NULL), HEARSAY_OK);
+    assert_int_equal(hearsay_send_reliable(node, 2, "a", "x", 1, NULL), HEARSAY_OK);
+    assert_int_equal(hearsay_delete(node, 2, hearsay_string("colour"), 0, NULL), HEARSAY_OK);
+    assert_int_equal(hearsay_repair(node, 2, NULL, NULL), hearsay_repair(node, 2, NULL, &(uint32_t){0}));
     hearsay_destroy(node);
 }
 
