@@ -20,6 +20,8 @@ uint32_t hearsay_inside_options_get(const struct hearsay_options *options, const
 hearsay_err hearsay_inside_options_check(const struct hearsay_options *options, const char **what);
 const char *hearsay_inside_options_error(const struct hearsay_options *options, char *text, size_t size);
 void hearsay_inside_get_store_stats(const struct hearsay_node *node, struct hearsay_store_stats *stats);
+/* How many entries hearsay_next_entry gives. The statistics also count those that have expired and still wait for their tombstones. */
+uint64_t hearsay_inside_key_count(const struct hearsay_node *node);
 bool hearsay_inside_next_store_peer(const struct hearsay_node *node, size_t *position, struct hearsay_store_peer *peer);
 struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options, uint64_t now, hearsay_err *err);
 bool hearsay_inside_next_output(struct hearsay_node *node, struct hearsay_output *output);
