@@ -58,8 +58,8 @@ void talk_number(struct talk *t, enum store_message_section_type type, uint64_t 
 void talk_offer(struct talk *t, uint64_t place, uint64_t hlc);
 void talk_nodes(struct talk *t, uint8_t level, const struct store_message_nodes *group);
 void talk_prints(struct talk *t, enum store_message_section_type type, uint8_t level, uint32_t index, const uint32_t *prints, size_t count);
-/* flags: STORE_MESSAGE_ENTRY_RECEIPT or 0. */
-void talk_entry(struct talk *t, const struct entry *entry, uint8_t flags);
+/* flags: STORE_MESSAGE_ENTRY_RECEIPT or 0. Returns false if the value is only offered. */
+bool talk_entry(struct talk *t, const struct entry *entry, uint8_t flags);
 bool talk_is_long(const struct talk *t);
 /* Counts a group of the other side. False: a hard limit is reached, so ignore it. */
 bool talk_takes_group(struct talk *t);

@@ -1,0 +1,310 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A node that leaves hands its last writes over, or says that it could not. values_test.c has the stories with large values.
+ */
+#include "../lib/story.h"
+
+#include "core/base/bytes.h"
+#include <hearsay/store.h>
+
+#include <stdio.h>
+
+#define SLOW 250000       /* bytes per second: 2 Mbit/s */
+#define PLAIN_LEAVE_S 2   /* a leave without writes ends within this time … */
+#define WHOLE_LEAVE_S 8.5 /* … and the agent gives up after this one */
+
+static void (*tell_story)(void *context, struct host *host, const struct hearsay_event *event);
+static bool has_warned;
+
+static void note_leave(void *context, struct host *host, const struct hearsay_event *event)
+{
+    has_warned = event->type == HEARSAY_LEAVE_DONE ? event->change != 0 : has_warned;
+    tell_story(context, host, event);
+}
+
+static void with_store(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    (void)c, (void)number;
+    o->store = 1;
+}
+
+/* As `sim advise --cheapest` recommends. */
+static void with_cheap_store(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->store_eager = 0;
+    o->store_fanout = 1;
+    o->store_interval_ms = 3000;
+}
+
+static void with_cheap_store_of_memberlist(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_cheap_store(c, o, number);
+    o->personality = HEARSAY_MEMBERLIST;
+}
+
+static void with_one_disk(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_cheap_store(c, o, number);
+    o->store_durable = number == 1;
+}
+
+static void with_one_store(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    (void)c;
+    o->store = number == 1;
+}
+
+static void start_stores(struct story *c, unsigned count, amend_options *amend)
+{
+    tell_story = story_world(c)->options.on_event;
+    story_world(c)->options.on_event = note_leave;
+    start_with(c, count, amend);
+    advance(c, seconds(20));
+}
+
+static void write_keys(struct story *c, nodes who, unsigned first, unsigned count)
+{
+    static const uint8_t value[200];
+    struct host *host = host_of(c, who);
+    for (unsigned i = first; i < first + count; i++) {
+        char key[16];
+        (void)snprintf(key, sizeof key, "key/%u", i);
+        hearsay_err err = hearsay_put(host->node, host_now(host), bytes_of_string(key), bytes_of(value, sizeof value), 0, 1, NULL);
+        expect(c, err == HEARSAY_OK, "it writes");
+    }
+    host_drain(host);
+}
+
+static unsigned keys_of(struct story *c, nodes who)
+{
+    struct hearsay_store_stats stats;
+    hearsay_get_store_stats(host_of(c, who)->node, &stats);
+    return (unsigned)stats.entries;
+}
+
+static void expect_keys_within(struct story *c, span time, nodes who, unsigned count)
+{
+    for (span until = time_of(c) + time; keys_of(c, who) < count; advance(c, ms(100))) {
+        expect(c, time_of(c) < until, "it has %u keys, not %u", count, keys_of(c, who));
+    }
+}
+
+/* The process then ends. */
+static void finish_leave(struct story *c, nodes who, double most_s, bool warns)
+{
+    expect_told_within(c, seconds(most_s), who, HEARSAY_LEAVE_DONE, nobody);
+    expect(c, has_warned == warns, warns ? "it warns of its writes" : "it does not warn");
+    expect(c, hearsay_has_unconfirmed_writes(host_of(c, who)->node) == warns, "the call agrees with the event");
+    switch_off(c, who);
+}
+
+STORY(a_write_without_eager_copies_survives_a_leave)
+{
+    start_stores(c, 5, with_cheap_store);
+    write_keys(c, n5, 0, 1);
+    leave(c, n5);
+    finish_leave(c, n5, PLAIN_LEAVE_S, false);
+    expect_keys_within(c, seconds(60), n1, 1);
+}
+
+STORY(a_write_survives_a_leave_with_the_protocol_of_memberlist)
+{
+    start_stores(c, 5, with_cheap_store_of_memberlist);
+    write_keys(c, n5, 0, 1);
+    leave(c, n5);
+    finish_leave(c, n5, PLAIN_LEAVE_S, false);
+    expect_keys_within(c, seconds(60), n1, 1);
+}
+
+STORY(a_delete_survives_a_leave)
+{
+    start_stores(c, 2, with_cheap_store);
+    write_keys(c, n2, 0, 1);
+    expect_keys_within(c, seconds(60), n1, 1);
+
+    struct host *host = host_of(c, n2);
+    expect(c, hearsay_delete(host->node, host_now(host), bytes_of_string("key/0"), 1, NULL) == HEARSAY_OK, "it deletes");
+    leave(c, n2);
+    finish_leave(c, n2, PLAIN_LEAVE_S, false);
+    expect(c, keys_of(c, n1) == 0, "the key is gone");
+}
+
+STORY(a_write_that_still_waits_for_the_disk_goes_to_a_store_in_memory)
+{
+    start_stores(c, 2, with_one_disk);
+    write_keys(c, n1, 0, 1);
+    leave(c, n1);
+    finish_leave(c, n1, PLAIN_LEAVE_S, false);
+    expect_keys_within(c, 0, n2, 1);
+}
+
+STORY(an_import_without_eager_copies_survives_a_leave_and_packet_loss)
+{
+    start_stores(c, 3, with_cheap_store);
+    lose(c, 0.02);
+    write_keys(c, n3, 0, 10000);
+    leave(c, n3);
+    finish_leave(c, n3, WHOLE_LEAVE_S, false);
+    expect_keys_within(c, seconds(120), n1, 10000);
+}
+
+STORY(a_write_survives_several_leaves_in_a_row)
+{
+    start_stores(c, 5, with_cheap_store);
+    write_keys(c, n5, 0, 1);
+    for (unsigned i = 5; i > 1; i--) {
+        leave(c, n(i));
+        finish_leave(c, n(i), PLAIN_LEAVE_S, false);
+    }
+    expect_keys_within(c, 0, n1, 1);
+}
+
+STORY(members_that_leave_together_hand_over_to_the_one_that_stays)
+{
+    start_stores(c, 5, with_cheap_store);
+    for (unsigned i = 2; i <= 5; i++) {
+        write_keys(c, n(i), i, 1);
+    }
+
+    leave(c, except(n1));
+    expect_told_within(c, seconds(3), except(n1), HEARSAY_LEAVE_DONE, nobody);
+    expect_keys_within(c, 0, n1, 4);
+}
+
+STORY(a_whole_cluster_stops_without_delay_or_warning)
+{
+    start_stores(c, 5, with_store);
+    for (unsigned i = 1; i <= 5; i++) {
+        write_keys(c, n(i), i, 1);
+    }
+
+    leave(c, everyone);
+    expect_told_within(c, seconds(PLAIN_LEAVE_S), everyone, HEARSAY_LEAVE_DONE, nobody);
+    for (unsigned i = 1; i <= 5; i++) {
+        expect(c, !hearsay_has_unconfirmed_writes(host_of(c, n(i))->node), "n%u does not warn", i);
+    }
+}
+
+STORY(a_job_writes_and_leaves_before_its_join_has_ended)
+{
+    start_stores(c, 8, with_store);
+    start_apart_with(c, 1, with_store);
+    join(c, n9, n1);
+    write_keys(c, n9, 0, 1);
+    leave(c, n9);
+    finish_leave(c, n9, 3, false);
+    expect_keys_within(c, seconds(1), n2, 1);
+}
+
+STORY(a_silent_member_is_passed_over)
+{
+    start_stores(c, 4, with_cheap_store);
+    switch_off(c, n2 | n3);
+    write_keys(c, n4, 0, 1);
+    leave(c, n4);
+    finish_leave(c, n4, 4, false);
+    expect_keys_within(c, 0, n1, 1);
+}
+
+STORY(a_write_is_handed_over_after_a_short_cut)
+{
+    start_stores(c, 3, with_store);
+    cut(c, n3, everyone);
+    write_keys(c, n3, 0, 1);
+    leave(c, n3);
+    advance(c, seconds(3));
+
+    mend(c);
+    finish_leave(c, n3, 4, false);
+    expect_keys_within(c, seconds(1), n1, 1);
+}
+
+STORY(a_leaver_that_stays_cut_off_warns)
+{
+    start_stores(c, 3, with_store);
+    cut(c, n3, everyone);
+    write_keys(c, n3, 0, 1);
+    leave(c, n3);
+    finish_leave(c, n3, WHOLE_LEAVE_S, true);
+}
+
+STORY(old_writes_need_no_confirmation)
+{
+    start_stores(c, 3, with_store);
+    write_keys(c, n3, 0, 100);
+    advance(c, seconds(10));
+
+    cut(c, n3, everyone);
+    leave(c, n3);
+    finish_leave(c, n3, PLAIN_LEAVE_S, false);
+}
+
+STORY(an_import_over_a_slow_link_gets_the_whole_time)
+{
+    start_stores(c, 2, with_store);
+    story_world(c)->options.link.bytes_per_second = SLOW;
+    write_keys(c, n2, 0, 5500);
+    leave(c, n2);
+    finish_leave(c, n2, WHOLE_LEAVE_S, false);
+    expect_keys_within(c, 0, n1, 5500);
+}
+
+STORY(an_import_that_is_too_long_for_the_leave_is_reported)
+{
+    start_stores(c, 3, with_store);
+    story_world(c)->options.link.bytes_per_second = SLOW;
+    write_keys(c, n3, 0, 20000);
+    leave(c, n3);
+    finish_leave(c, n3, WHOLE_LEAVE_S, true);
+}
+
+STORY(an_import_that_has_arrived_does_not_delay_a_distant_leave)
+{
+    start_stores(c, 3, with_store);
+    latency(c, ms(50), 0);
+    write_keys(c, n3, 0, 10000);
+    expect_keys_within(c, seconds(3), n1, 10000);
+    expect_keys_within(c, seconds(3), n2, 10000);
+
+    leave(c, n3);
+    finish_leave(c, n3, PLAIN_LEAVE_S, false);
+}
+
+STORY(a_restarted_node_hands_over_what_its_former_process_wrote)
+{
+    start_stores(c, 2, with_one_disk);
+    cut(c, n1, n2);
+    write_keys(c, n1, 0, 10);
+    advance(c, seconds(1));
+    crash(c, n1);
+
+    mend(c);
+    restart(c, n1);
+    join(c, n1, n2);
+    leave(c, n1);
+    finish_leave(c, n1, 4, false);
+    expect_keys_within(c, 0, n2, 10);
+}
+
+STORY(the_only_store_of_a_cluster_warns_without_waiting)
+{
+    start_stores(c, 3, with_one_store);
+    write_keys(c, n1, 0, 1);
+    leave(c, n1);
+    finish_leave(c, n1, PLAIN_LEAVE_S, true);
+}
+
+STORY(a_lone_node_leaves_at_once_and_does_not_warn)
+{
+    start_stores(c, 1, with_store);
+    write_keys(c, n1, 0, 1);
+    leave(c, n1);
+    expect_told_within(c, ms(1), n1, HEARSAY_LEAVE_DONE, nobody);
+    expect(c, !has_warned, "it does not warn");
+}
+
+int main(int argc, char **argv)
+{
+    return story_main(argc, argv);
+}
