@@ -71,7 +71,8 @@ bool kv_walk(struct hearsay_bytes prefix, bool has_values, kv_visit visit, void 
 /* Writes all entries as lines, and counts them. False after saying why, with name as the name of the file. */
 bool kv_export(FILE *out, const char *name, uint64_t *count);
 /* Puts such lines, or those of a backup; answers the exit code. */
-int kv_import(struct lines *in, const char *name, bool is_backup);
+struct puts_goal;
+int kv_import(struct lines *in, const char *name, bool is_backup, const struct puts_goal *goal);
 
 extern const struct command command_kv_backup;
 extern const struct command command_kv_delete;

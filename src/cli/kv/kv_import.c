@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+static const char *copies, *timeout;
+
 struct import {
     struct puts puts;
     const char *name;
@@ -54,6 +56,11 @@ static void show_progress(const struct import *im, bool is_end)
     fprintf(stderr, "%llu %s%s", (unsigned long long)im->puts.done, kv_entries(im->puts.done), is_end ? "\n" : "");
 }
 
+static void show_copies(void *import)
+{
+    show_progress(import, false);
+}
+
 static void read_lines(struct import *im)
 {
     char *text;
@@ -77,6 +84,9 @@ static const char *entries_were(uint64_t count)
 static int conclude(struct import *im, bool is_fine)
 {
     unsigned long long done = im->puts.done;
+    if (im->puts.shown_at != 0 && (!is_fine || im->wrong[0] != '\0')) {
+        fputc('\n', stderr);
+    }
     if (strcmp(im->puts.wrong, "Unsupported command") == 0) {
         return command_fail(KV_UNSUPPORTED);
     }
@@ -102,16 +112,18 @@ static int conclude(struct import *im, bool is_fine)
     return EXIT_DONE;
 }
 
-int kv_import(struct lines *in, const char *name, bool is_backup)
+int kv_import(struct lines *in, const char *name, bool is_backup, const struct puts_goal *goal)
 {
     static struct import im;
     struct stat facts;
     im = (struct import){.name = name, .in = in, .is_backup = is_backup};
     im.total = fstat(in->fd, &facts) == 0 && S_ISREG(facts.st_mode) ? (uint64_t)facts.st_size : 0;
     im.is_terminal = isatty(STDERR_FILENO) != 0 && isatty(in->fd) == 0;
-    if (!puts_begin(&im.puts)) {
+    if (!puts_begin(&im.puts, *goal)) {
         return EXIT_FAILED;
     }
+    im.puts.show_progress = im.is_terminal ? show_copies : NULL;
+    im.puts.context = &im;
     read_lines(&im);
     return conclude(&im, puts_end(&im.puts));
 }
@@ -120,14 +132,25 @@ static int run(int count, char **arguments)
 {
     char error[400];
     struct lines in;
+    struct puts_goal goal;
     const char *path = count == 0 ? "-" : arguments[0];
+    if (!puts_read_goal(&goal, copies, timeout)) {
+        return EXIT_FAILED;
+    }
     if (!lines_open(&in, path, error, sizeof error)) {
         return command_fail("%s", error);
     }
-    int result = kv_import(&in, strcmp(path, "-") == 0 ? "standard input" : path, false);
+    int result = kv_import(&in, strcmp(path, "-") == 0 ? "standard input" : path, false, &goal);
     lines_close(&in);
     return result;
 }
+
+static const struct flag flags[] = {
+    PUTS_COPIES_FLAG(&copies),
+    {"timeout", FLAG_TEXT, &timeout, "DURATION", "longest wait of --copies without progress (default 10s)"},
+    COMMAND_RPC_FLAGS,
+    {.name = NULL},
+};
 
 const struct command command_kv_import = {
     .name = "kv import",
@@ -136,8 +159,8 @@ const struct command command_kv_import = {
     .text = "  Writes an entry for each line of FILE or standard input: {\"key\":\"…\",\"value\":\"BASE64\",\"ttl_s\":60}, as kv export\n"
             "  prints them. ttl_s is optional; expires_ms, in milliseconds since 1970, takes precedence. Entries of services are left\n"
             "  out. The import stops at the first wrong line and names it.\n\n"
-            "    hearsay kv import sessions.jsonl\n",
-    .flags = command_rpc_flags,
+            "    hearsay kv import --copies 2 sessions.jsonl\n",
+    .flags = flags,
     .most = 1,
     .run = run,
 };

@@ -1,0 +1,115 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# kv import and kv restore with --copies succeed only when that many agents have every entry. import_copies.py PROGRAM [TEST…]
+import base64
+import json
+import os
+import signal
+import subprocess
+import sys
+from contextlib import suppress
+from typing import Any
+
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
+from stage import PATIENCE_S, Agent, Stage, play, within
+
+PATIENTLY = "--copies", "2", "--timeout", f"{PATIENCE_S}s"
+
+
+def pair(stage: Stage, *flags: str) -> tuple[Agent, Agent]:
+    a = Agent(stage, "a", 1, *flags).start()
+    b = Agent(stage, "b", 2, "--join", a.ip).start()
+    within("a knows b's store", lambda: b.name in [peer["name"] for peer in a.get("/v1/store")["peers"]])
+    return a, b
+
+
+def line(key: str, value: bytes = b"x", **more: Any) -> str:
+    return json.dumps({"key": key, "value": base64.b64encode(value).decode(), **more}) + "\n"
+
+
+def saved(stage: Stage, lines: list[str]) -> str:
+    (stage.work / "lines").write_text("".join(lines))
+    return str(stage.work / "lines")
+
+
+def content_of(agent: Agent) -> dict[str, bytes]:
+    entries = map(json.loads, agent.call("kv export").stdout.splitlines())
+    return {entry["key"]: base64.b64decode(entry["value"]) for entry in entries}
+
+
+def spawn_import(stage: Stage, agent: Agent, *words: str, **options: Any) -> "subprocess.Popen[Any]":
+    return stage.spawn("import", [sys.argv[1], "kv", "import", "--rpc-addr", agent.ip, *words], **options)
+
+
+def the_writer_may_crash_afterwards(stage: Stage) -> None:
+    a, b = pair(stage, "--set", "store_eager=0")
+    entries = [(f"k/{i}", os.urandom(size)) for i, size in enumerate([20] * 1200 + [3000, 100_000, 1 << 20, 0])]
+    entries[5:5] = [("again", bytes([i])) for i in range(20)]
+    file = saved(stage, [line(*entry) for entry in entries])
+
+    assert a.run("kv import", *PATIENTLY, file) == f"{len(entries)} entries imported\n"
+    a.stop(signal.SIGKILL)
+    assert content_of(b) == dict(entries)
+
+
+def a_restore_waits_for_its_deletes(stage: Stage) -> None:
+    a, b = pair(stage, "--set", "store_eager=0")
+    empty, full = str(stage.work / "empty"), str(stage.work / "full")
+    a.run("kv backup", empty)
+    a.run("kv put", "--copies", "2", "kept", "x")
+    a.run("kv backup", full)
+
+    for words in [full], ["--exact", empty]:
+        done = a.call("kv restore", "--copies", "3", "--timeout", "200ms", *words)
+        assert done.returncode == 1 and "no write has reached 3 agents for 0.2 s" in done.stderr, done
+
+    a.run("kv import", *PATIENTLY, saved(stage, [line(f"later/{i}") for i in range(600)]))
+    assert a.run("kv restore", *PATIENTLY, "--exact", full) == "1 entry restored\n600 other entries deleted\n"
+    a.stop(signal.SIGKILL)
+    assert content_of(b) == {"kept": b"x"}
+
+
+def too_few_agents_end_the_import_early(stage: Stage) -> None:
+    a = Agent(stage, "a", 1).start()
+    file = saved(stage, [line(f"k/{i}") for i in range(1000)])
+    done = a.call("kv import", "--copies", "2", "--timeout", "200ms", file)
+    assert done.returncode == 1 and "line 1: not confirmed in time" in done.stderr and done.stdout == "", done
+    assert 0 < len(content_of(a)) < 100
+
+    assert a.call("kv import", "--copies", "0", file).returncode == 2
+    assert a.run("kv import", "--timeout", "1ms", file) == "1000 entries imported\n"
+
+
+def the_timeout_may_exceed_that_of_the_agent(stage: Stage) -> None:
+    a = Agent(stage, "a", 1, "--set", "copies_timeout_ms=100").start()
+    command = spawn_import(stage, a, *PATIENTLY, saved(stage, [line("k", ttl_s=3600)]))
+    first = within("the key is written", lambda: a.call("kv get", "--format", "json", "k").stdout)
+    within("it is written again", lambda: json.loads(a.run("kv get", "--format", "json", "k"))["version"] != json.loads(first)["version"])
+
+    b = Agent(stage, "b", 2, "--join", a.ip).start()
+    assert command.wait() == 0
+    assert 3000 < json.loads(b.run("kv get", "--format", "json", "k"))["ttl_s"] < 3600
+
+
+def an_entry_that_expires_meanwhile_needs_no_copies(stage: Stage) -> None:
+    a = Agent(stage, "a", 1, "--set", "copies_timeout_ms=1000").start()
+    a.run("kv import", *PATIENTLY, saved(stage, [line("k", ttl_s=0.05)]))
+
+
+def a_terminal_shows_the_progress(stage: Stage) -> None:
+    a, _ = pair(stage)
+    screen, device = os.openpty()
+    command = spawn_import(stage, a, *PATIENTLY, saved(stage, [line(f"k/{i}") for i in range(200)]), stderr=device)
+    os.close(device)
+
+    shown = b""
+    with suppress(OSError):  # a terminal ends with EIO
+        while more := os.read(screen, 4096):
+            shown += more
+    os.close(screen)
+    assert command.wait() == 0 and b" 0 entries\r" in shown and shown.endswith(b"100%  200 entries\r\n"), shown
+
+
+play([the_writer_may_crash_afterwards, a_restore_waits_for_its_deletes, too_few_agents_end_the_import_early,
+      the_timeout_may_exceed_that_of_the_agent, an_entry_that_expires_meanwhile_needs_no_copies, a_terminal_shows_the_progress])
