@@ -163,14 +163,14 @@ static bool refuses_strangers(const struct evidence *e, uint32_t refuser, enum f
     return false;
 }
 
-static bool is_passive(const struct evidence *e, uint32_t host, uint32_t refuser)
+/* By party: whether it refuses this host, although the host has opened no connection to it. The caller frees the array. */
+static bool *mark_uncalled(const struct evidence *e, uint32_t host)
 {
+    bool *is_uncalled = must(calloc(e->party_count, sizeof *is_uncalled));
     EACH_FACT (f, e, host) {
-        if (f->kind == FACT_PASSIVE && f->observer == refuser) {
-            return true;
-        }
+        is_uncalled[f->observer] |= f->kind == FACT_PASSIVE;
     }
-    return false;
+    return is_uncalled;
 }
 
 /* A member with wrong settings calls on the members that it knows. A node of another cluster calls only where its own cluster has lost
@@ -178,19 +178,25 @@ static bool is_passive(const struct evidence *e, uint32_t host, uint32_t refuser
 static const struct fact *find_refusal_of_member(const struct evidence *e, enum fact_kind kind, uint32_t host, uint32_t member)
 {
     int64_t gone_ms = party_silent_since(e, member);
+    bool *is_uncalled = mark_uncalled(e, host);
+    const struct fact *refusal = NULL;
     uint32_t tried = 0;
+
     EACH_FACT (f, e, host) {
-        bool is_candidate = f->kind == kind && !is_passive(e, host, f->observer) && !is_new_at_address(e, f->observer, gone_ms);
+        bool is_candidate = f->kind == kind && !is_uncalled[f->observer] && !is_new_at_address(e, f->observer, gone_ms);
         if (!is_candidate) {
             continue;
         }
 
         tried++;
         if (tried <= REFUSERS_MAX && !refuses_strangers(e, f->observer, kind)) {
-            return f;
+            refusal = f;
+            break;
         }
     }
-    return NULL;
+
+    free(is_uncalled);
+    return refusal;
 }
 
 static void blame_settings(struct incidents *all, enum cause cause, enum fact_kind kind, uint32_t host, uint32_t member)
