@@ -28,6 +28,7 @@ struct awaited {
     uint64_t asked_at; /* for the roster */
     json_t *heard;     /* by name: true = it answered, false = it acknowledged */
     json_t *left_at;   /* by name: when we saw that it had left without an answer */
+    json_t *unheard;   /* the names of the members that were addressed at the start, and have sent nothing yet */
     size_t answers, living;
 };
 
@@ -38,5 +39,7 @@ void awaited_note(struct awaited *a, struct hearsay_bytes from, bool is_answer);
 bool awaited_is_complete(const struct awaited *a);
 /* For a pause in the answers: whether anybody may still answer. names gets the silent members, such as "a, b and 3 more". */
 bool awaited_is_anybody(struct awaited *a, bool is_late, char names[AWAITED_TEXT]);
+/* Says on standard error how many of the addressed members have sent nothing, if there are any. */
+void awaited_warn_of_unheard(const struct awaited *a);
 
 #endif

@@ -14,6 +14,7 @@ struct query {
     struct hearsay_bytes payload;         /* data NULL = none */
     const struct flag_list *nodes, *tags; /* filters: names, KEY=REGEXP; NULL = none */
     bool wants_acks;
+    bool warns_of_unheard; /* query_wait counts the members that sent nothing, on standard error */
     uint8_t relays;
     int64_t timeout_ms; /* 0 = the agent's default */
     /* Acks and answers. from and payload are borrowed. */
