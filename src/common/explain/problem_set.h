@@ -8,6 +8,8 @@
 
 #include "common/explain/incidents.h"
 
+#include <jansson.h>
+
 #define PROBLEM_SET_MAX 256 /* of each severity */
 #define PROBLEM_SET_NAMES 8 /* for each problem */
 
@@ -27,6 +29,8 @@ struct problem_set {
 
 /* Adds a member's list. Times move from the member's clock to unix_ms. False if the list cannot be read. */
 bool problem_set_add(struct problem_set *set, const char *member, struct hearsay_bytes list, uint64_t unix_ms);
+/* The same for a list that is parsed already, or NULL. */
+bool problem_set_add_parsed(struct problem_set *set, const char *member, const json_t *list, uint64_t unix_ms);
 struct problem_set problem_set_copy(const struct problem_set *set);
 /* The index of the incident that explains the problem for all who report it, or -1. */
 int problem_explained_by(const struct shared_problem *p, const struct incidents *incidents);
