@@ -12,7 +12,7 @@ from api import BACKLOG, Stream, call, configure, encoded, fire_many, meet, refu
 from clients import HANDSHAKE, PEER, RPC, pack, read_until, rpc
 from clients import send as send_bytes
 from pings import alive, peak_mib
-from stage import PATIENCE_S, play, within
+from stage import PATIENCE_S, Stage, play, within
 
 
 def result_of(connection):
@@ -127,6 +127,19 @@ def httpx_sse_gets_no_empty_first_message(stage):
         stream = Stream(a, target, headers={**httpx, "Accept": "text/event-stream"})
         call(a, method, changed, "1")
         assert "data" in stream.read_fields()
+
+
+def the_first_id_can_be_skipped(stage: Stage) -> None:
+    for a in start(stage, 1, "--http-skip-first-id"), start(stage, 2, http_skip_first_id=True):
+        meet(a)
+
+        for target, method, changed in ("/v1/kv/config/?watch", "PUT", "/v1/kv/config/a"), ("/v1/events", "POST", "/v1/events/deploy"):
+            stream = Stream(a, target)
+            call(a, method, changed, "1")
+            assert {"id", "data"} <= set(stream.read_fields())
+
+        for target in "/v1/events/rollback", "/v1/queries/load":
+            assert list(Stream(a, target).read_fields()) == ["id"]
 
 
 def stalled_clients_cost_little_and_delay_nobody(stage):
@@ -298,4 +311,4 @@ def unsent_answers_are_limited(stage):
 play([a_scoped_token_follows_one_name_and_resumes, a_follower_is_told_what_it_may_have_missed, stalled_clients_cost_little_and_delay_nobody,
       quiet_streams_resume, answers_come_together_or_one_by_one, the_first_answer_that_fits_counts, a_stream_of_queries_resumes_within_one_run,
       open_queries_are_limited_and_outlive_their_askers, a_busy_asker_does_not_displace_the_query_of_another, unsent_answers_are_limited,
-      httpx_sse_gets_no_empty_first_message])
+      httpx_sse_gets_no_empty_first_message, the_first_id_can_be_skipped])
