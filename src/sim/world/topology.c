@@ -67,13 +67,13 @@ size_t topology_tags(const struct host *host, struct hearsay_tag tags[TOPOLOGY_T
 {
     size_t count = host_site_tag(host, &tags[0]);
     if (topology_is_hub(host)) {
-        tags[count++] = (struct hearsay_tag){"hearsay_hub", "1"};
+        tags[count++] = (struct hearsay_tag){TOPOLOGY_HUB_TAG, "1"};
     }
 
     if (kind_at(host) == TOPOLOGY_SITES) {
-        tags[count++] = (struct hearsay_tag){"hearsay_segment", site_of(host)->name};
+        tags[count++] = (struct hearsay_tag){TOPOLOGY_SEGMENT_TAG, site_of(host)->name};
     } else if (kind_at(host) == TOPOLOGY_CLIENTS && !topology_is_hub(host)) {
-        tags[count++] = (struct hearsay_tag){"hearsay_segment", host->name};
+        tags[count++] = (struct hearsay_tag){TOPOLOGY_SEGMENT_TAG, host->name};
     }
     return count;
 }

@@ -9,6 +9,9 @@
 #include <hearsay/hearsay.h>
 
 #define TOPOLOGY_TAGS_MAX 3
+#define TOPOLOGY_SITE_TAG "site"
+#define TOPOLOGY_HUB_TAG "hearsay_hub"
+#define TOPOLOGY_SEGMENT_TAG "hearsay_segment"
 
 struct host;
 
