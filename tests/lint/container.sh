@@ -58,6 +58,13 @@ for manifest in packaging/kubernetes/*.yaml; do
     [ "$(sed -n 's/^ *runAsUser: //p' "$manifest")" = "$user" ] || complain "$manifest runs as another user than $user"
     [ "$(sed -n 's/^ *fsGroup: //p' "$manifest")" = "$user" ] || complain "$manifest: fsGroup is not $user, who could not use the volumes"
 done
+
+# each image that a manifest or its comments name is of this release
+version=$("$program" version | sed -n '1s/^hearsay //p')
+if grep -n '/hearsay:[0-9]' packaging/kubernetes/*.yaml | sed "s|/hearsay:$version||g" | grep '/hearsay:[0-9]'; then
+    complain "these lines name an image of another release than $version"
+fi
+
 for left_out in .git 'build*'; do
     grep -qxF "$left_out" .dockerignore || complain ".dockerignore lets $left_out into the image"
 done
