@@ -32,6 +32,18 @@ def a_film_is_the_run_of_sim_cluster(stage):
     assert server.film({**SMALL, "duration": 5})["records"] + server.film(SMALL, 5000000)["records"] == records, "parts make the whole"
 
 
+def a_film_shows_how_repair_descends_the_tree(stage):
+    faults = [{"at": 1, "fault": "write", "rate": 200, "for": 3, "bytes": 1}, {"at": 15, "fault": "partition", "nodes": "3-3", "for": 35},
+              {"at": 16, "fault": "write", "nodes": "1-1"}]
+    records = Server(stage).film({**SMALL, "nodes": 3, "duration": 70, "faults": faults}, 50000000)["records"]
+    steps = [m for r in records for m in r.get("messages", []) if m["is"] in ("children", "keys")]
+
+    assert steps[0] == {"is": "children", "depth": 0, "index": 0}, steps
+    leaf = next(step for step in steps if step["is"] == "keys")
+    assert leaf["depth"] > 0 and leaf["index"] < 16 ** leaf["depth"] and 0 < leaf["count"] < 100, "only a part of the 600 keys is listed"
+    assert [r["node"] for r in records if r["is"] == "key"] == [2]
+
+
 def options_take_the_words_of_the_agent(stage):
     digest = replay(stage, SMALL, "--set", "store_mode=1", "--set", "store_eager=0")
     assert digest != replay(stage, SMALL)
@@ -145,4 +157,4 @@ def the_picture_of_the_readme_can_be_made_again(stage):
 play([a_film_is_the_run_of_sim_cluster, the_heaviest_choice_of_the_menus_is_within_the_limits, each_limit_has_its_refusal,
       options_take_the_words_of_the_agent, a_restarted_node_learns_who_has_failed_meanwhile, each_mode_has_one_colour,
       odd_scenarios_get_a_film_or_a_refusal, a_measurement_is_the_run_of_sim_spread, a_run_that_0_6_0_has_saved_opens,
-      the_commands_name_what_is_wrong, the_picture_of_the_readme_can_be_made_again])
+      the_commands_name_what_is_wrong, the_picture_of_the_readme_can_be_made_again, a_film_shows_how_repair_descends_the_tree])
