@@ -394,6 +394,67 @@ static void watchers_hear_what_they_asked_for(void **state)
     assert_string_equal(told(), "10:put=a/3 ");
 }
 
+static void put_many(const char *prefix, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        char key[32];
+        snprintf(key, sizeof key, "%s%u", prefix, i);
+        put(1, key, "v");
+    }
+    text_clear(&session.output);
+}
+
+static void watch_until_asleep(uint64_t seq, const char *prefix)
+{
+    watch(seq, prefix, UINT64_MAX);
+    expect_error(seq, "");
+    watching_tell_all(agent);
+    assert_true(session.subscriptions->is_asleep);
+}
+
+/* The node remembers only 64 changes. */
+static void a_watcher_sleeps_through_other_keys_without_a_reset(void **state)
+{
+    (void)state;
+    watch_until_asleep(10, "a/0");
+    watch_until_asleep(11, "a/00");
+    for (int round = 0; round < 10; round++) {
+        put_many("b/", 30);
+        watching_tell_all(agent);
+        assert_string_equal(told(), "");
+    }
+
+    put_many("a/", 1);
+    watching_tell_all(agent);
+    assert_string_equal(told(), "10:put=a/0 ");
+}
+
+static void a_sleeping_watcher_gets_a_reset_if_changes_are_forgotten(void **state)
+{
+    (void)state;
+    watch_until_asleep(10, "a/");
+    put_many("a/", 1);
+    put_many("b/", 100);
+    watching_tell_all(agent);
+    assert_string_equal(told(), "10:reset 10:put=a/0 10:listed ");
+}
+
+static void a_paused_watcher_keeps_its_changes(void **state)
+{
+    (void)state;
+    watch_until_asleep(10, "a/");
+    for (int round = 0; round < 3; round++) {
+        put_many(round == 0 ? "a/" : "b/", 2);
+        session.is_paused = true;
+        watching_tell_all(agent);
+        assert_string_equal(told(), "");
+        session.is_paused = false;
+    }
+
+    watching_tell(&session);
+    assert_string_equal(told(), "10:put=a/0 10:put=a/1 ");
+}
+
 static void watchers_have_limits(void **state)
 {
     (void)state;
@@ -420,6 +481,9 @@ int main(void)
         KV_TEST(a_request_waits_while_answers_do),
         KV_TEST(lists_come_in_pages),
         KV_TEST(watchers_hear_what_they_asked_for),
+        KV_TEST(a_watcher_sleeps_through_other_keys_without_a_reset),
+        KV_TEST(a_sleeping_watcher_gets_a_reset_if_changes_are_forgotten),
+        KV_TEST(a_paused_watcher_keeps_its_changes),
         KV_TEST(watchers_have_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
