@@ -125,5 +125,6 @@ void keyring_warn_of_unkept(const struct keyring *k)
         fprintf(stderr, " and %zu others", k->unkept_count - NAMES_SHOWN);
     }
     fputs(". After a restart they have only the key from their configuration, and cannot join if it is no longer used."
-          " Start agents with --data-dir or --keyring-file\n", stderr);
+          " Start agents with --data-dir or --keyring-file. With auto_reload, the data directory keeps no keys: change the key file instead\n",
+          stderr);
 }

@@ -94,6 +94,10 @@ static int run(char *argument)
         return COMMAND_USAGE("%s is cut off: the record at byte %" PRIu64 " ends too early; %" PRIu64 " inputs before it gave the same outputs",
                              argument, result.cut_at_byte, result.inputs);
     }
+    if (result.diverged_at != 0 && (options.key_count > 0 || store_secret != NULL)) {
+        fputs("warning: a wrong key or store secret also makes a replay differ; give those of the agent, with its keys in their order\n",
+              stderr);
+    }
     return tell(&result, began_at);
 }
 
