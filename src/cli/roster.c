@@ -112,6 +112,19 @@ bool roster_ask_status(struct client *client, const char *name, char status[ROST
     return true;
 }
 
+bool roster_is_plain(struct client *client)
+{
+    struct hearsay_bytes object, personality = {NULL, 0};
+    struct reader agent = FIELD_MISSING;
+    bool was_mute = client->is_mute;
+
+    client->is_mute = true;
+    bool is_read = client_ask(client, "stats", bytes_of(NULL, 0)) && client_next(client, &object, true) &&
+                   ANSWER_READ(object, INTO("agent", &agent)) && FIELDS_READ(&agent, INTO("personality", &personality));
+    client->is_mute = was_mute;
+    return is_read && bytes_equal(personality, bytes_of_string("memberlist"));
+}
+
 void roster_free(struct roster *roster)
 {
     for (size_t i = 0; i < roster->count; i++) {

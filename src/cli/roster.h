@@ -27,6 +27,8 @@ bool roster_ask(struct roster *roster, struct client *client, const char *comman
 #define ROSTER_STATUS_MAX 16
 /* Asks for the status of one member; it is empty if none has the name. False after saying why. */
 bool roster_ask_status(struct client *client, const char *name, char status[ROSTER_STATUS_MAX]);
+/* Do the members speak memberlist's protocol? False also if the agent does not say so. It prints nothing. */
+bool roster_is_plain(struct client *client);
 void roster_free(struct roster *roster);
 void roster_print_text(const struct roster *roster, bool is_detailed);
 void roster_print_json(const struct roster *roster);

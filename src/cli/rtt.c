@@ -5,6 +5,7 @@
 #include "cli/client.h"
 #include "cli/command.h"
 #include "cli/plain.h"
+#include "cli/roster.h"
 #include "common/rpc/fields.h"
 #include "core/wire/msgpack.h"
 
@@ -50,7 +51,8 @@ static bool get_coordinate(struct client *client, const char *name, struct coord
     struct reader r = reader_of(object), coord = {.is_bad = false};
     bool is_good = FIELDS_READ(&r, INTO("Ok", &is_known), INTO("Coord", &coord)) && (coord.at == NULL || read_coordinate(&coord, c));
     if (!is_good || !is_known) {
-        command_fail(!is_good ? "the coordinate of \"%s\" is invalid" : "Could not find a coordinate for node \"%s\"", name);
+        const char *cause = is_good && roster_is_plain(client) ? ": memberlist's protocol has no coordinates" : "";
+        command_fail(!is_good ? "the coordinate of \"%s\" is invalid%s" : "Could not find a coordinate for node \"%s\"%s", name, cause);
     }
     return is_good && is_known;
 }

@@ -261,6 +261,9 @@ static void print_status(const json_t *status)
     print_agent(status);
     printf("members   %lld alive, %lld suspect, %lld failed, %lld left\n", number_of(members, "alive"), number_of(members, "suspect"),
            number_of(members, "failed"), number_of(members, "left"));
+    if (json_is_true(json_object_get(status, "local_only"))) {
+        print_indented("", "They were not asked for their problems, because memberlist's protocol has no queries.");
+    }
 
     if (!json_is_object(store)) {
         puts("store     off");

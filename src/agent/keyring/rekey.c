@@ -91,7 +91,7 @@ static void ask(void *part)
     explicit_bzero(&old, sizeof old);
     if (err != HEARSAY_OK) {
         query_drop(agent, &r->query);
-        snprintf(r->refusal, sizeof r->refusal, "%s", hearsay_err_text(err));
+        snprintf(r->refusal, sizeof r->refusal, "%s", AGENT_ERROR_TEXT(err, "queries"));
         conclude(r, false);
     }
 

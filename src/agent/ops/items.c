@@ -156,10 +156,9 @@ static void begin_poll(struct op *op)
                                         .wants_acks = !may_all_answer(agent),
                                         .relay_factor = lacked_answers ? 2 : 0};
     hearsay_err err = poll_begin(agent, &p->poll, &question);
-    if (err == HEARSAY_ERR_PERSONALITY) {
-        end_poll(p, OP_ERROR(OP_FAILED, "a plain memberlist cluster cannot be asked who has an item: send with --no-wait"));
-    } else if (err != HEARSAY_OK) {
-        end_poll(p, OP_ERROR(OP_FAILED, hearsay_err_text(err)));
+    if (err != HEARSAY_OK) {
+        end_poll(p, OP_ERROR(OP_FAILED, AGENT_ERROR_TEXT(err, "queries, so members cannot be asked about an item; send and withdraw with "
+                                                              "--no-wait, and run `hearsay items` on each member")));
     }
 }
 

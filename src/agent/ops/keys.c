@@ -111,7 +111,8 @@ void ops_ask_keys(enum hearsay_key_wish wish, struct hearsay_bytes base64, struc
     if (size < 0) {
         end_round(round, "illegal base64 data: a key is 16, 24 or 32 bytes in base64; make one with `hearsay keygen`");
     } else if (err != HEARSAY_OK) {
-        end_round(round, err == HEARSAY_ERR_KEY ? "key size must be 16, 24 or 32 bytes" : hearsay_err_text(err));
+        const char *refusal = AGENT_ERROR_TEXT(err, "queries, which listing and changing keys need");
+        end_round(round, err == HEARSAY_ERR_KEY ? "key size must be 16, 24 or 32 bytes" : refusal);
     } else {
         query_add(op->agent, &round->query);
         agent_flush(op->agent);

@@ -144,7 +144,7 @@ static void ask_for_page(struct agent *agent, struct fetch *f)
 
     hearsay_err err = f->owing == 0 ? HEARSAY_OK : hearsay_uv_query(agent->uv, &question, &f->query.ticket);
     if (f->owing == 0 || err != HEARSAY_OK) {
-        end_fetch(f, hearsay_err_text(err));
+        end_fetch(f, AGENT_ERROR_TEXT(err, "queries"));
         return;
     }
 

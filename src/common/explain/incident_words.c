@@ -3,6 +3,7 @@
  * The sentences of incidents. See incidents.h.
  */
 #include "common/escape.h"
+#include "common/explain/plain_remedy.h"
 #include "common/explain/incident_rules.h"
 
 #include <stdarg.h>
@@ -79,8 +80,12 @@ void incident_sentence(const struct evidence *e, const struct incident *incident
 
 void incident_remedy(const struct evidence *e, const struct incident *incident, struct text *out)
 {
+    const char *usual = causes[incident->cause].remedy;
+    char *plain = e->is_plain ? plain_remedy(usual) : NULL;
+
     text_puts(out, "");
-    text_remedy(out, causes[incident->cause].remedy, incident->member_count == 1 ? e->parties[incident_first(e, incident)].name : "");
+    text_remedy(out, plain != NULL ? plain : usual, incident->member_count == 1 ? e->parties[incident_first(e, incident)].name : "");
+    free(plain);
 }
 
 void conclusion_add(struct text *lines, const char *format, ...)
