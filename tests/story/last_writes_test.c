@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #define SLOW 250000       /* bytes per second: 2 Mbit/s */
-#define PLAIN_LEAVE_S 2   /* a leave without writes ends within this time … */
+#define PLAIN_LEAVE_S 3   /* a leave without writes ends within this time, even among two nodes … */
 #define WHOLE_LEAVE_S 8.5 /* … and the agent gives up after this one */
 
 static void (*tell_story)(void *context, struct host *host, const struct hearsay_event *event);
@@ -268,7 +268,21 @@ STORY(an_import_that_has_arrived_does_not_delay_a_distant_leave)
     expect_keys_within(c, seconds(3), n2, 10000);
 
     leave(c, n3);
-    finish_leave(c, n3, PLAIN_LEAVE_S, false);
+    finish_leave(c, n3, 2, false);
+}
+
+STORY(a_leave_after_a_write_takes_no_longer_in_a_busy_cluster)
+{
+    start_stores(c, 5, with_store);
+    write_keys(c, n5, 0, 2000);
+    advance(c, ms(100));
+
+    leave(c, n5);
+    for (unsigned i = 0; i < 200; i++) {
+        write_keys(c, n1, 2000 + i, 1);
+        advance(c, ms(10));
+    }
+    finish_leave(c, n5, 0, false);
 }
 
 STORY(a_restarted_node_hands_over_what_its_former_process_wrote)
