@@ -7,6 +7,8 @@
 #include "core/diagnosis/diagnosis.h"
 #include "core/node/node.h"
 
+#include <string.h>
+
 static const struct hearsay_key new_key = {.bytes = {2}, .size = 16};
 
 static void like_agents(struct story *c, struct hearsay_options *o, unsigned number)
@@ -122,6 +124,79 @@ STORY(internal_queries_get_more_replies_than_one_burst_of_reminders_brings)
     (void)lose_first_replies(c);
     unsigned answers = times_told(c, n1, HEARSAY_QUERY_RESPONSE, nobody);
     expect(c, answers == 600, "all 600 answers arrive, not %u", answers);
+}
+
+STORY(the_budget_for_the_queries_of_users_grows_with_the_cluster)
+{
+    start_agents(c, 100);
+    for (unsigned i = 0; i < 6; i++) {
+        ask_with(c, n1, (struct hearsay_question){.name = "answer", .wants_acks = true, .timeout_us = seconds(4)});
+    }
+
+    (void)lose_first_replies(c);
+    unsigned answers = times_told(c, n1, HEARSAY_QUERY_RESPONSE, nobody);
+    expect(c, answers == 600, "all 600 answers arrive, not %u", answers);
+}
+
+static struct hearsay_event held_query;
+
+/* Only n2 has a handler for the query "leader". */
+static void hold_query(void *context, struct host *host, const struct hearsay_event *event)
+{
+    if (event->type == HEARSAY_QUERY && strcmp(host->name, "n2") == 0) {
+        held_query = *event;
+    }
+    tell_story(context, host, event);
+}
+
+static uint64_t packets_sent_while_asking(struct story *c, const char *name)
+{
+    uint64_t before = host_of(c, n1)->traffic.packets_out;
+    ask(c, n1, name, "");
+    advance(c, seconds(10));
+    return host_of(c, n1)->traffic.packets_out - before;
+}
+
+STORY(a_flood_of_acknowledgements_causes_reminders_only_if_some_are_lost)
+{
+    tell_story = story_world(c)->options.on_event;
+    story_world(c)->options.on_event = hold_query;
+    start(c, 160);
+    advance(c, seconds(10));
+    uint64_t packets = packets_sent_while_asking(c, "nobody handles this");
+    expect(c, packets < 100, "it reminds nobody, but has sent %u packets", (unsigned)packets);
+
+    cut_one_way(c, from_to(3, 20), n1);
+    ask(c, n1, "leader", "");
+    advance(c, ms(100));
+    cut_one_way(c, n2, n1);
+    struct host *leader = host_of(c, n2);
+    expect(c, hearsay_respond(leader->node, host_now(leader), held_query.query, "me", 2) == HEARSAY_OK, "n2 answers");
+    host_drain(leader);
+    advance(c, ms(100));
+
+    mend(c);
+    advance(c, seconds(10));
+    expect(c, last_end(c, n1).acks == 160 && last_end(c, n1).answers == 1, "all acknowledge, and the only answer arrives");
+}
+
+/* The node sends a numbered join intent for each seed, and the later ones can overtake the first. */
+STORY(a_restart_does_not_make_all_members_ask_the_restarted_node)
+{
+    start(c, 160);
+    latency(c, ms(1), ms(5));
+    advance(c, seconds(10));
+    for (unsigned i = 0; i < 3; i++) {
+        crash(c, n1);
+        advance(c, seconds(5));
+
+        uint64_t before = host_of(c, n1)->traffic.packets_in;
+        restart(c, n1);
+        join(c, n1, from_to(2, 6));
+        advance(c, seconds(3));
+        uint64_t packets = host_of(c, n1)->traffic.packets_in - before;
+        expect(c, packets < 100, "it gets few packets, not %u", (unsigned)packets);
+    }
 }
 
 static void ask_about_spread(struct story *c)
