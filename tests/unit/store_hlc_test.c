@@ -34,14 +34,10 @@ static void siphash_gives_the_published_vectors(void **state)
     for (size_t i = 0; i < sizeof vectors / sizeof vectors[0]; i++) {
         assert_true(siphash_of(&k, bytes_of(input, vectors[i].size)) == vectors[i].narrow);
     }
-    struct siphash s;
-    siphash_begin(&s, &k, true); /* 128 bits of nothing: a3 81 7f 04 ba 25 a8 e6 6d f6 72 14 c7 55 02 93 */
-    struct digest wide = siphash_end_wide(&s);
-    assert_true(wide.lo == 0xe6a825ba047f81a3u && wide.hi == 0x930255c71472f66du);
-    siphash_begin(&s, &k, true); /* of one zero byte: da 87 c1 d8 6b 99 af 44 34 76 59 11 9b 22 fc 45 */
-    siphash_add(&s, input, 1);
-    wide = siphash_end_wide(&s);
-    assert_true(wide.lo == 0x44af996bd8c187dau && wide.hi == 0x45fc229b11597634u);
+    /* 128 bits of the first 32 bytes: 7c 39 56 ca 5e ea fc 3e 36 3e 9d 55 65 46 eb 68 */
+    struct digest wide =
+        siphash_of_four(&k, bytes_get_le64(input), bytes_get_le64(input + 8), bytes_get_le64(input + 16), bytes_get_le64(input + 24));
+    assert_true(wide.lo == 0x3efcea5eca56397cu && wide.hi == 0x68eb4665559d3e36u);
 }
 
 static void siphash_in_pieces_is_siphash_of_the_whole(void **state)
@@ -57,20 +53,13 @@ static void siphash_in_pieces_is_siphash_of_the_whole(void **state)
     for (unsigned round = 0; round < 2000; round++) {
         size_t size = rng_below(&rng, sizeof bytes + 1);
         struct siphash s;
-        siphash_begin(&s, &key, false);
+        siphash_begin(&s, &key);
         for (size_t at = 0, piece; at < size; at += piece) {
             piece = 1 + rng_below(&rng, size - at);
             siphash_add(&s, bytes + at, piece);
         }
         assert_true(siphash_end(&s) == siphash_of(&key, bytes_of(bytes, size)));
     }
-    uint64_t words[4] = {5, 6, 7, 8};
-    uint8_t little[32] = {5, 0, 0, 0, 0, 0, 0, 0, 6, 0, 0, 0, 0, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0, 8};
-    struct siphash s;
-    siphash_begin(&s, &key, true);
-    siphash_add(&s, little, 32);
-    struct digest slow = siphash_end_wide(&s), fast = siphash_of_four(&key, words[0], words[1], words[2], words[3]);
-    assert_true(slow.lo == fast.lo && slow.hi == fast.hi);
 }
 
 static void the_clock_never_goes_back(void **state)

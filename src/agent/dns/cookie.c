@@ -15,7 +15,7 @@ void cookie_make(const struct siphash_key *secret, const uint8_t client[COOKIE_C
     memset(cookie + 8, 0, 4);
     cookie[8] = VERSION;
     bytes_put_u32(cookie + 12, now_s);
-    siphash_begin(&hash, secret, false);
+    siphash_begin(&hash, secret);
     siphash_add(&hash, cookie, 16);
     siphash_add(&hash, place.bytes, place.size);
     uint64_t sum = siphash_end(&hash);

@@ -48,11 +48,10 @@ struct siphash_key siphash_key_of(const uint8_t bytes[16])
     return (struct siphash_key){{bytes_get_le64(bytes), bytes_get_le64(bytes + 8)}};
 }
 
-void siphash_begin(struct siphash *s, const struct siphash_key *key, bool is_wide)
+void siphash_begin(struct siphash *s, const struct siphash_key *key)
 {
     *s = (struct siphash){0};
     start(s->v, key);
-    s->v[1] ^= is_wide ? 0xee : 0;
 }
 
 /* Fewer than eight bytes, the first lowest. */
@@ -94,21 +93,10 @@ uint64_t siphash_end(struct siphash *s)
     return squeeze(s->v);
 }
 
-struct digest siphash_end_wide(struct siphash *s)
-{
-    struct digest digest;
-    absorb(s->v, s->tail | s->size << 56);
-    s->v[2] ^= 0xee;
-    digest.lo = squeeze(s->v);
-    s->v[1] ^= 0xdd;
-    digest.hi = squeeze(s->v);
-    return digest;
-}
-
 uint64_t siphash_of(const struct siphash_key *key, struct hearsay_bytes bytes)
 {
     struct siphash s;
-    siphash_begin(&s, key, false);
+    siphash_begin(&s, key);
     siphash_add(&s, bytes.data, bytes.size);
     return siphash_end(&s);
 }

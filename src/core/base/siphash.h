@@ -31,11 +31,9 @@ struct siphash {
 
 struct siphash_key siphash_key_of(const uint8_t bytes[16]);
 
-/* is_wide: 128 bits are wanted. */
-void siphash_begin(struct siphash *s, const struct siphash_key *key, bool is_wide);
+void siphash_begin(struct siphash *s, const struct siphash_key *key);
 void siphash_add(struct siphash *s, const void *data, size_t size);
 uint64_t siphash_end(struct siphash *s);
-struct digest siphash_end_wide(struct siphash *s);
 
 uint64_t siphash_of(const struct siphash_key *key, struct hearsay_bytes bytes);
 /* The 128 bits of four words, as over their 32 bytes in little-endian order; the fast path of the Merkle tree. */

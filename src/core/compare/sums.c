@@ -25,7 +25,7 @@ hearsay_err hearsay_hash(const uint8_t secret[16], const struct hearsay_bytes *f
 
     struct siphash_key key = siphash_key_of(secret);
     struct siphash state;
-    siphash_begin(&state, &key, false);
+    siphash_begin(&state, &key);
 
     for (size_t i = 0; i < count; i++) {
         uint8_t size[8];
