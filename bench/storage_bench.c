@@ -21,6 +21,7 @@ static char folder[] = "./bench-storage-XXXXXX", error[400];
 static struct storage *storage;
 static int plain = -1;
 static uint64_t hlc;
+static bool has_new_keys;
 
 static _Noreturn void die(const char *text)
 {
@@ -34,10 +35,10 @@ static uint64_t mix(uint64_t x)
     return (x ^ x >> 29) * 0xbf58476d1ce4e5b9u;
 }
 
-/* Keys in no order, each written again and again. */
+/* Keys in no order, each written again and again, or each only once. */
 static void make(uint8_t bytes[ENTRY_BYTES])
 {
-    uint64_t key = mix(mix(++hlc) % KEYS);
+    uint64_t key = mix(has_new_keys ? KEYS + ++hlc : mix(++hlc) % KEYS);
     memset(bytes, (int)hlc, ENTRY_BYTES);
     memcpy(bytes, &key, sizeof key);
     memset(bytes + 8, 'k', 8);
@@ -84,7 +85,7 @@ static void compare(unsigned batch, double seconds, double least)
         rounds++;
     }
     double puts = (double)rounds * batch;
-    snprintf(what, sizeof what, "time per durable put, batches of %u", batch);
+    snprintf(what, sizeof what, "time per durable %s, batches of %u", has_new_keys ? "new key" : "overwrite", batch);
     report_ratio(what, "us", (double)ours / puts / 1e3, "append+fdatasync", (double)floor_ns / puts / 1e3, NAN);
     snprintf(what, sizeof what, "the same, at %.0f puts per second", puts / ((double)ours / 1e9));
     report_limit(what, "us", (double)ours / puts / 1e3, 1e6 / least);
@@ -110,9 +111,10 @@ int main(int argc, char **argv)
         (void)write_ours(1000);
     }
     static const unsigned batches[] = {1, 10, 100, 1000};
-    for (unsigned i = 0; i < 4; i++) {
+    for (unsigned i = 0; i < 8; i++) {
+        has_new_keys = i >= 4;
         report_progress("writing");
-        compare(batches[i], seconds, batches[i] >= 1000 ? 20000 : 1);
+        compare(batches[i % 4], seconds, batches[i % 4] >= 1000 ? 20000 : 1);
     }
     storage_close(storage);
     close(plain);
