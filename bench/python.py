@@ -54,11 +54,14 @@ def cost_us(work: Work, count: int) -> float:
     return (time.process_time() - began) / count * 1e6
 
 
-def compare(what: str, ours: Work, baseline: str, theirs: Work, count: int, most: float | None = None) -> None:
-    """Measures both in turns, and reports the round with the median ratio."""
-    rounds = [(cost_us(ours, count), cost_us(theirs, count)) for _ in range(ROUNDS)]
-    our_us, their_us = sorted(rounds, key=lambda pair: pair[0] / pair[1])[ROUNDS // 2]
+def report(what: str, baseline: str, rounds: list[tuple[float, float]], most: float | None) -> None:
+    """Reports the round with the median ratio."""
+    our_us, their_us = sorted(rounds, key=lambda pair: pair[0] / pair[1])[len(rounds) // 2]
     row(what, "us", our_us, baseline, their_us, most)
+
+
+def compare(what: str, ours: Work, baseline: str, theirs: Work, count: int, most: float | None = None) -> None:
+    report(what, baseline, [(cost_us(ours, count), cost_us(theirs, count)) for _ in range(ROUNDS)], most)
 
 
 def take(node: hearsay.Node, kind: hearsay.EventType) -> None:
@@ -120,8 +123,26 @@ def measure_members(node: hearsay.Node) -> None:
     compare("members(), 20 with three tags", lambda _: node.members(), "JSON to a dataclass", decode_members, 50, 7.5)
 
 
+def measure_mapping() -> None:
+    """The nodes have no peers, and are closed before the other rows, to which their threads would add."""
+
+    def emptying_us(empty: Callable[[], object]) -> float:
+        few.store.update(dict.fromkeys(KEYS, VALUE))
+        return cost_us(lambda _: empty(), 1) / len(KEYS)
+
+    with start(21, store=True) as few, start(22, store=True) as many:
+        few.store.update(dict.fromkeys(KEYS[:20], VALUE))
+        many.store.update({f"{half}{key}": VALUE for half in "ab" for key in KEYS})
+        compare("len(store) with 2,000 keys", lambda _: len(many.store), "with 20", lambda _: len(few.store), 100, 2)
+
+        rounds = [(emptying_us(few.store.clear), emptying_us(lambda: list(map(few.store.delete, KEYS)))) for _ in range(3 if IS_QUICK else 7)]
+        report("clear(), for each of 1,000 keys", "delete(key)", rounds, 2)
+
+
 def main() -> None:
     os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})  # the cost of waking a thread on another core depends on the machine's load
+    measure_mapping()
+
     node = start(1, store=True)
     table = sqlite3.connect(":memory:", isolation_level=None)
     table.execute("CREATE TABLE t (k PRIMARY KEY, v) WITHOUT ROWID")
