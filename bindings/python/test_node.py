@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import ctypes as c
+import logging
 import os
 import tempfile
 import threading
@@ -48,6 +49,40 @@ class Start(NodeTest):
         self.assertEqual(default_bind("127.0.0.1 localhost # none other\n", "web"), "0.0.0.0")
         self.assertEqual(default_bind("127.0.0.1 localhost none\n", "web"), "127.0.0.1")
         self.assertEqual(default_bind("", "none"), "127.0.0.1")
+
+
+class End(NodeTest):
+    def test_a_short_job_hands_over_its_write(self) -> None:
+        keeper = self.start("keeper", store=True)
+        with mock.patch.object(logging.getLogger("hearsay"), "warning") as warning:
+            for name in "abc":
+                with self.start(name, store=True, store_eager=False, seeds=keeper.address) as job:
+                    job.store[name] = b"done"
+                self.assertEqual(keeper.store[name], b"done")
+        warning.assert_not_called()
+
+    def test_a_node_that_is_alone_closes_without_a_warning(self) -> None:
+        for timeout in 0, PATIENCE:
+            node = self.start("alone", store=True)
+            node.store["key"] = b"value"
+            with mock.patch.object(logging.getLogger("hearsay"), "warning") as warning:
+                node.close(timeout=timeout)
+                list(node)  # ends when the node has stopped
+            warning.assert_not_called()
+
+    def test_close_warns_of_writes_that_no_member_has_confirmed(self) -> None:
+        """The keeper has no room for the value. With a short timeout, the stop comes before the end of the leave."""
+        keeper = self.start("keeper", store=True, store_value_max=1)
+        for timeout in None, 0.1, 0:
+            job = self.start(f"job-{timeout}", store=True, broadcast_timeout_ms=500)
+            job.join(keeper.address)
+            job.store["key"] = b"too large"
+
+            with self.assertLogs("hearsay") as logs:
+                job.close(timeout=timeout)
+                list(job)
+            self.assertEqual(len(logs.output), 1)
+            self.assertIn("no member has confirmed the last writes", logs.output[0])
 
 
 class Library(NodeTest):
