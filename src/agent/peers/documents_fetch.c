@@ -15,6 +15,7 @@
 #define PAGES_MAX 4096
 #define NAMES_MAX 128
 #define FETCH_BYTES_MAX ((size_t)64 << 20) /* of the fetches of all clients together, and likewise of the agent's own */
+#define OWN_BYTES_EACH ((size_t)16 << 10)  /* for each member, if that gives the agent's own more: a report after a mass failure */
 #define FEW_ANSWERS 64                     /* so many may come at once */
 #define ANSWERS_PER_MS 10
 
@@ -197,7 +198,7 @@ static bool has_room(const struct agent *agent, const struct fetch *f, size_t by
             bytes += other->bytes;
         }
     }
-    return bytes <= FETCH_BYTES_MAX;
+    return bytes <= FETCH_BYTES_MAX || (f->is_wanted == NULL && bytes <= f->count * OWN_BYTES_EACH);
 }
 
 /* The first page reserves room for all. At the limit, some documents thus arrive whole, instead of a useless part of each. */
