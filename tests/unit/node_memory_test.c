@@ -36,7 +36,7 @@ static struct hearsay_address place(unsigned number)
     return (struct hearsay_address){.bytes = {127, 0, 0, (uint8_t)(number + 1)}, .size = 4, .port = 7946};
 }
 
-static struct hearsay_node *create(const char *name, unsigned number, struct allocator_counting *counting)
+static struct hearsay_node *create_with(const char *name, unsigned number, struct hearsay_allocator allocator)
 {
     struct hearsay_options options;
     struct hearsay_tag tag = {"role", "web"};
@@ -47,10 +47,13 @@ static struct hearsay_node *create(const char *name, unsigned number, struct all
     options.tags = &tag;
     options.tag_count = 1;
     options.push_pull_interval_ms = 5000;
-    if (counting != NULL) {
-        options.allocator = allocator_counting_of(counting);
-    }
+    options.allocator = allocator;
     return hearsay_create(&options, 1000000, NULL);
+}
+
+static struct hearsay_node *create(const char *name, unsigned number, struct allocator_counting *counting)
+{
+    return create_with(name, number, counting != NULL ? allocator_counting_of(counting) : (struct hearsay_allocator){0});
 }
 
 static uint32_t other_end(struct pair *p, unsigned side, uint32_t id)
@@ -196,6 +199,63 @@ static void any_single_allocation_may_fail(void **state)
     }
 }
 
+/* ---- an old copy of a node's memory, as after the restore of a virtual machine ---- */
+
+static struct arena {
+    size_t used;
+    max_align_t cells[1 << 16]; /* the cell before a block holds its size */
+} arena, old_arena;
+
+static void *resize_in_arena(void *context, void *old, size_t size)
+{
+    (void)context;
+    if (size == 0) {
+        return NULL;
+    }
+
+    max_align_t *block = arena.cells + arena.used + 1;
+    arena.used += 2 + size / sizeof *block;
+    assert_true(arena.used <= sizeof arena.cells / sizeof *block);
+    memcpy(block - 1, &size, sizeof size);
+
+    if (old != NULL) {
+        size_t old_size;
+        memcpy(&old_size, (max_align_t *)old - 1, sizeof old_size);
+        memcpy(block, old, old_size < size ? old_size : size);
+    }
+    return block;
+}
+
+static uint64_t send_event_and_tell_life(struct pair *p, const char *name)
+{
+    uint64_t life, ltime;
+    assert_int_equal(hearsay_send_event(p->nodes[0], p->now, name, NULL, 0, false), HEARSAY_OK);
+    advance(p, 1000);
+    (void)hearsay_last_event(p->nodes[0], &life, &ltime);
+    return life;
+}
+
+static void a_node_that_runs_from_an_old_copy_numbers_its_events_anew(void **state)
+{
+    (void)state;
+    struct pair p = {.now = 1000000};
+    p.nodes[0] = create_with("a", 0, (struct hearsay_allocator){.resize = resize_in_arena});
+    p.nodes[1] = create("b", 1, NULL);
+    call(&p);
+    advance(&p, 2000);
+
+    uint64_t life = send_event_and_tell_life(&p, "one");
+    old_arena = arena;
+    assert_int_equal(send_event_and_tell_life(&p, "two"), life);
+    arena = old_arena;
+
+    advance(&p, 10000);
+    assert_int_not_equal(send_event_and_tell_life(&p, "three"), life);
+    assert_int_equal(p.events[1], 3);
+    hearsay_destroy(p.nodes[0]);
+    hearsay_destroy(p.nodes[1]);
+}
+
 /* ---- memory and bytes received -------------------------------------------------------------------------------------------- */
 
 struct alone {
@@ -331,6 +391,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_single_allocation_may_fail),
+        cmocka_unit_test(a_node_that_runs_from_an_old_copy_numbers_its_events_anew),
         ALONE(what_a_stream_promises_is_not_reserved),
         ALONE(a_bomb_leaves_nothing_behind),
         ALONE(versions_of_zero_to_seven_numbers_do_no_harm),
