@@ -46,4 +46,6 @@ grep -q "member-failed" "$work"/* && fail "somebody was accused falsely"
 not "$one_call" four "$b" >"$work/four.log" 2>&1 || fail "a port in use was accepted"
 grep -q "$b:7946" "$work/four.log" || fail "a port in use was not named"
 [ "$(wc -l <"$work/four.log")" -eq 1 ] || fail "more than one line about a port in use"
+not "$one_call" six "$c" "$a" >"$work/six.log" 2>&1 || fail "a failed join counts as success"
+grep -q "$a.*refused" "$work/six.log" || fail "the peer that refused was not named"
 exit 0
