@@ -5,6 +5,7 @@
 #include "seeds.h"
 
 #include "core/base/bytes.h"
+#include "driver/storage/pack.h"
 #include "driver/tape/tape.h"
 #include "core/wire/msgpack.h"
 #include <hearsay/services.h>
@@ -290,8 +291,18 @@ static void captures(void)
                                                "0000000 8102 0201\n0000004\n", "\t0x0000:  4500 0022  E..\"\n", "# mine\n02:81 01\n", NULL});
 }
 
+static void packs(void)
+{
+    struct text pack = {0};
+    (void)pack_put(&pack, &(struct hearsay_entry){.key = bytes_of_string("colour"), .value = bytes_of_string("blue")}, false);
+    (void)pack_put(&pack, &(struct hearsay_entry){.key = bytes_of_string("gone"), .is_tombstone = true}, true);
+    seed("pack", -1, text_bytes(&pack));
+    text_deinit(&pack);
+}
+
 void seeds_own(void)
 {
+    packs();
     captures();
     hearings();
     kv_session();
