@@ -6,6 +6,7 @@
 #include "driver/items/item_files.h"
 #include "driver/items/manifest.h"
 #include "driver/items/lone_date.h"
+#include "driver/system.h"
 #include "../driver/world.h"
 
 #include <hearsay/items_uv.h>
@@ -310,7 +311,7 @@ static void plant_lone_item(int days, const char *ending)
 {
     char command[100];
     uint8_t note[32] = {0};
-    struct lone_date now = lone_date_now(lone_date_boot(), (uint64_t)(time(NULL) + (time_t)days * 86400) * 1000);
+    struct lone_date now = lone_date_now(system_boot(), (uint64_t)(time(NULL) + (time_t)days * 86400) * 1000);
     plant_item('b', days);
     bytes_put_u64(note + 8, now.own_ms - 2000);
     bytes_put_u64(note + 16, now.boot);

@@ -4,15 +4,7 @@
  */
 #include "driver/items/lone_date.h"
 
-#include "core/base/bytes.h"
 #include "driver/system.h"
-
-uint64_t lone_date_boot(void)
-{
-    uint8_t id[SYSTEM_BOOT_ID_MAX];
-    size_t size = system_boot_id(id);
-    return size == 0 ? 0 : bytes_hash(bytes_of(id, size), 0);
-}
 
 struct lone_date lone_date_now(uint64_t boot, uint64_t own_ms)
 {

@@ -18,8 +18,7 @@ struct lone_date {
     uint64_t boot, uptime_ms; /* boot 0 = unknown */
 };
 
-/* Identifies this boot of the machine; 0 = unknown. It asks the kernel. */
-uint64_t lone_date_boot(void);
+/* `boot` comes from system_boot. */
 struct lone_date lone_date_now(uint64_t boot, uint64_t own_ms);
 /* After a reboot only the wall clock is left. */
 uint64_t lone_date_age_ms(const struct lone_date *then, const struct lone_date *now);
