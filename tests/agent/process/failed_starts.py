@@ -41,6 +41,11 @@ def a_first_start_on_a_full_disk_says_so(stage: Stage) -> None:
     done = hearsay("agent", *Agent(stage, "a", 1, "--data-dir", str(disk / "data")).flags)
     assert done.returncode == 1 and f"{disk}/data: No space left on device" in done.stderr, done
 
+    elsewhere = "--data-dir", str(disk / "data"), "--snapshot", str(stage.work / "snapshot")
+    without_store = Agent(stage, "a", 1, *elsewhere)
+    without_store.flags.remove("--store")
+    without_store.start()
+
 
 def only_an_agent_that_others_know_stays_a_member(stage: Stage) -> None:
     b = Agent(stage, "b", 2, "--join", f"{NET}.1")
