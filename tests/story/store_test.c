@@ -836,6 +836,19 @@ STORY(copies_are_confirmed_by_those_who_have_them)
     expect(c, times_told(c, n2, HEARSAY_PUT_DONE, nobody) == 2, "and says in the end that there are none");
 }
 
+STORY(a_large_value_is_confirmed_although_receipts_get_lost)
+{
+    static uint8_t large[20000];
+    start_with(c, 2, with_store);
+    settle(c, 1, 2);
+    lose(c, 0.2);
+    for (unsigned i = 0; i < 20; i++) {
+        (void)put_ttl(c, n1, "large", (struct hearsay_bytes){large, sizeof large}, 0, 2);
+        advance(c, seconds(5)); /* failures are reported after 10 s */
+        expect(c, times_told(c, n1, HEARSAY_PUT_DONE, nobody) == i + 1, "write %u is confirmed", i);
+    }
+}
+
 /* The cut is fresh, or older than the cluster, so that n1 never learns that n2 holds the store. */
 STORY(a_copy_counts_although_the_writer_cannot_reach_its_holder)
 {
