@@ -13,6 +13,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define AGENT_SEEDS_MAX 64 /* each is asked for its view, and a DaemonSet's name has an address for every node */
 
@@ -102,7 +103,9 @@ static bool take_answer(struct seeds *seeds, struct hearsay_bytes answer)
         take_keys(&keys);
     }
     if (is_encrypted && look_keys.count == 0) {
-        return COMMAND_FAIL_FALSE("the agent tells its keys only to root and to its own user: use sudo, or give --encrypt @FILE");
+        const char *remedy =
+            geteuid() == 0 ? "this kernel does not tell who has connected (sock_diag), so give the agent a token" : "use sudo";
+        return COMMAND_FAIL_FALSE("the agent tells its keys only to root and to its own user: %s, or give --encrypt @FILE", remedy);
     }
     whereabouts_hurry();
     for (uint32_t count = msgpack_get_array(&addresses), i = 1; is_fine && i <= count && seeds->count < AGENT_SEEDS_MAX; i++) {
