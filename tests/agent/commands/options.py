@@ -43,6 +43,11 @@ def keygen_makes_keys_of_each_size(stage: Stage) -> None:
         assert (done.returncode, done.stdout) == (2, "") and "16, 24 or 32" in done.stderr, done
 
 
+def advice_depends_only_on_its_seed(stage: Stage) -> None:
+    first, again, other = (hearsay("sim", "advise", "--nodes", "8", "--within", "2s", "--format", "json", "--seed", seed) for seed in "112")
+    assert first.returncode == other.returncode == 0 and first.stdout == again.stdout != other.stdout
+
+
 def the_cassandra_profile_replicates_in_its_own_rounds(stage: Stage) -> None:
     done = hearsay("agent", "--store-profile", "scylla", "--bind", f"{NET}.1", "--rpc-addr", f"{NET}.1")
     assert done.returncode == 1 and "must be default or cassandra" in done.stderr, done
@@ -157,5 +162,5 @@ def decode_reads_captures_of_all_interfaces_and_of_vlans(stage: Stage) -> None:
 play_side_by_side([
     the_bare_program_prints_its_help_as_an_error, keygen_makes_keys_of_each_size, the_cassandra_profile_replicates_in_its_own_rounds,
     thresholds_count_results_in_a_row, a_service_that_stays_critical_is_removed, a_check_asks_for_the_given_server_name,
-    a_result_goes_to_the_named_check_and_a_watcher_sees_the_trouble,
+    a_result_goes_to_the_named_check_and_a_watcher_sees_the_trouble, advice_depends_only_on_its_seed,
     send_names_its_item_in_json, decode_reads_captures_of_all_interfaces_and_of_vlans])
