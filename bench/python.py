@@ -6,6 +6,7 @@
 import base64
 import dataclasses
 import json
+import logging
 import os
 import queue
 import socket
@@ -140,6 +141,7 @@ def measure_mapping() -> None:
 
 
 def main() -> None:
+    logging.getLogger("hearsay").setLevel(logging.ERROR)  # the only store would warn at its end that nobody has its writes
     os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})  # the cost of waking a thread on another core depends on the machine's load
     measure_mapping()
 
