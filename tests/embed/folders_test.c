@@ -8,9 +8,11 @@
 #include <hearsay/problems.h>
 
 #include <ftw.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -112,6 +114,33 @@ static void an_item_is_taken_from_the_directory_of_the_call(void **state)
     world_until(w, exists("../start/items/.hearsay/cluster"));
 }
 
+static void a_store_that_began_without_room_is_opened_in_its_place(void **state)
+{
+    struct world *w = *state;
+    struct hearsay_uv_options options;
+    world_options(w, 0, &options, "a", "127.0.0.1:0");
+    options.data_dir = "data";
+    enter("full");
+
+    struct rlimit limit;
+    assert_int_equal(getrlimit(RLIMIT_FSIZE, &limit), 0);
+    signal(SIGXFSZ, SIG_IGN);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){0, limit.rlim_max}), 0);
+    struct told *a = world_start(w, 0, &options);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &limit), 0);
+    enter("roomy");
+
+    assert_int_equal(hearsay_uv_put(a->uv, hearsay_string("key"), hearsay_string("value"), 0, 1, NULL), HEARSAY_OK);
+    hearsay_uv_flush(a->uv);
+    world_until(w, a->events[HEARSAY_PUT_DONE] == 1);
+    stop(a);
+    assert_false(exists("data"));
+
+    enter("full");
+    a = world_start(w, 0, &options);
+    assert_true(hearsay_get(hearsay_uv_node(a->uv), hearsay_string("key"), &(struct hearsay_entry){0}));
+}
+
 /* Root may write everywhere, so it becomes another user. That user may not search the top folder. */
 static void drop_privileges(void)
 {
@@ -157,6 +186,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(events_come_once_after_a_change_of_directory, world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(an_item_is_taken_from_the_directory_of_the_call, world_setup, world_teardown),
+        cmocka_unit_test_setup_teardown(a_store_that_began_without_room_is_opened_in_its_place, world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(a_journal_that_cannot_be_written_is_a_problem_until_it_can, world_setup, regain_privileges),
     };
     if (mkdtemp(top) == NULL) {

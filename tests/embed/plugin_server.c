@@ -73,7 +73,7 @@ int main(int argc, char **argv)
     void *plugin = NULL;
     for (int i = 1; i < argc; i++) {
         plugin = dlopen(argv[i], RTLD_NOW | RTLD_GLOBAL);
-        expect(plugin != NULL, argv[i]);
+        expect(plugin != NULL, dlerror());
     }
     puts(((const char *(*)(void))dlsym(plugin, "plugin_version"))());
 

@@ -28,7 +28,7 @@ code c >forks.h
 printf 'libdir=%s\nName: hearsay\nDescription: this build\nVersion: 0\nRequires: libuv\nCflags: -I%s\nLibs: -L%s -lhearsay\n' \
     "$libdir" "$root/include" "$libdir" >hearsay.pc
 export PKG_CONFIG_PATH="$work${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}" LD_LIBRARY_PATH="$libdir${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
-[ "$form" != amalgamation ] || "$root/dev" amalgamate hearsay
+[ "$form" != amalgamation ] || "$root/dev" amalgamate "$work/hearsay"
 
 code sh | awk -v form="$form" '/^#/ { is_wanted = index($0, form) } is_wanted' >build.sh
 sh -e build.sh
