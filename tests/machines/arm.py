@@ -35,6 +35,7 @@ def emulated(stage: Stage) -> str:
 
 def member(stage: Stage, name: str, number: int) -> Agent:
     folder = stage.work / name
+    folder.mkdir()
     agent = Agent(stage, name, number, "--encrypt", KEY, "--data-dir", f"{folder}/data", "--items-dir", f"{folder}/items",
                   "--event-handler", f"user=cat >>{stage.work}/{name}.events")
     agent.flags += ["--dns-addr", f"{agent.ip}:8600"]
@@ -75,8 +76,8 @@ def share_everything(sender: Agent, receiver: Agent) -> None:
 
 def expect_all_from_disk(agent: Agent) -> None:
     for name in "board", "server":
-        assert "by RPC" in agent.run("kv get", "--stale", f"command/{name}")
-        assert "by HTTP" in agent.run("kv get", "--stale", f"web/{name}")
+        assert "by RPC" in agent.run("kv get", f"command/{name}")
+        assert "by HTTP" in agent.run("kv get", f"web/{name}")
         assert f"firmware-{name}" in agent.run("items")
 
     services = json.loads(agent.run("service checks", "--format", "json"))["services"]
