@@ -6,18 +6,15 @@
 # rehearsal.py PROGRAM fleet [SIZE] [--store] [--restart-all] [FLAGS]. It needs a network namespace and nftables.
 import argparse
 import json
-import os
-import re
 import subprocess
 import sys
 import tarfile
-import tempfile
 from contextlib import closing
 from pathlib import Path
-from typing import Any, Callable
 
-from fleet.cluster import Cluster, name_of, new_key
-from harness import enter_own_network
+from fleet.cluster import Cluster
+from fleet.rehearsed import name_of, own_place
+from fleet.steps import ask_everybody, check, rotate_key
 from rows import FLAGS, IS_QUICK, PROGRAM, missed, row
 
 OWN_FILES = ("problems.json", "status.json", "services.json", "settings.json", "metrics.txt", "log.txt")
@@ -51,45 +48,6 @@ def predict_idle_traffic(cluster: Cluster) -> float:
     return float(last["wire_bytes"] - first["wire_bytes"]) / float(last["at_s"] - first["at_s"]) / size
 
 
-def check(cluster: Cluster, command: str, count_heard: Callable[[str], int], limit_s: float | None = None) -> None:
-    """Runs a command. count_heard gets its output, and returns the number of healthy members that it covers."""
-    began, sent, dropped = cluster.now(), cluster.sent_bytes(), cluster.dropped_datagrams()
-    done = cluster.run(command)
-    row(f"  {command.split(' --')[0]}", "s", cluster.now() - began, limit=limit_s)
-    row("    sent by each agent meanwhile", "kB", (cluster.sent_bytes() - sent) / len(cluster.agents) / 1000)
-    row("    dropped by full sockets", "datagrams", cluster.dropped_datagrams() - dropped)
-
-    lacking = len(cluster.agents) - (count_heard(done.stdout + done.stderr) if done.stdout else 0)
-    row("    healthy members that it misses", "", lacking, limit=0)
-    if lacking > 0:
-        print(done.stderr[-1000:], end="", file=sys.stderr)
-
-
-def json_in(output: str) -> Any:
-    return json.JSONDecoder().raw_decode(output)[0]
-
-
-def number_in(pattern: str) -> Callable[[str], int]:
-    return lambda output: int(match[1]) if (match := re.search(pattern, output)) else 0
-
-
-def ask_everybody(cluster: Cluster, subject: int) -> None:
-    def heard_by_status(output: str) -> int:
-        return sum(problem["node_count"] for problem in json_in(output)["problems"] if problem["id"] == "handler-failing")
-
-    for _ in range(3):  # the handler fails each time, so every member has a problem to report
-        cluster.run("event --coalesce=false deploy").check_returncode()
-    for number in cluster.agents:
-        cluster.wait_for(f"{name_of(number)} has its problem", lambda: "problem handler-failing" in Path(f"{number}.log").read_text())
-    cluster.let_pass(2)
-
-    check(cluster, "status --format json", heard_by_status)
-    check(cluster, "reachability --verbose", lambda output: output.count("Ack from"))
-    check(cluster, f"why {name_of(subject)} --format json", lambda output: len(json_in(output)["observers"]))
-    check(cluster, "spread deploy --format json", lambda output: int(json_in(output)["answered"]))
-    check(cluster, "keys list", number_in(r"\[(\d+)/\d+\]"))
-
-
 def start_all(cluster: Cluster, size: int) -> None:
     began = cluster.now()
     for number in range(1, size + 1):
@@ -113,15 +71,6 @@ def measure_idle_cost(cluster: Cluster) -> None:
     row("  an idle agent sends", "B/s", (cluster.sent_bytes() - sent) / agent_seconds, "simulator", predicted)
     row("  its CPU time", "ms/s", 1000 * (cluster.cpu_seconds() - cpu_s) / agent_seconds)
     row("  its private memory", "MB", cluster.private_bytes() / size / 1e6)
-
-
-def rotate_key(cluster: Cluster) -> None:
-    key = new_key()
-    Path("new.key").write_text(key)
-    check(cluster, "keys rotate @new.key", number_in(r"Rotated: (\d+) members"), limit_s=60)
-
-    if key in cluster.run("keys list").stdout:  # the rotation may have stopped early
-        cluster.settings["encrypt_key"] = key
 
 
 def restart_in_turn(cluster: Cluster, count: int) -> None:
@@ -174,13 +123,8 @@ def rehearse(cluster: Cluster, size: int, restarts: int) -> None:
 
 def main() -> None:
     flags, program = parse_flags(), Path(PROGRAM).resolve()
-    enter_own_network()
-    os.umask(0o077)
-
-    with tempfile.TemporaryDirectory(dir="/dev/shm") as work:  # the clock would not wait for a disk
-        os.chdir(work)
-        with closing(Cluster(program, flags.size, flags.store)) as cluster:
-            rehearse(cluster, flags.size, flags.size if flags.restart_all else 10)
+    with own_place(), closing(Cluster(program, flags.size, flags.store)) as cluster:
+        rehearse(cluster, flags.size, flags.size if flags.restart_all else 10)
     sys.exit(len(missed) > 0)
 
 

@@ -1,55 +1,27 @@
 # SPDX-License-Identifier: MIT
 #
-# Many real agents on one core, set up as in doc/operations.md, with the receive buffer of a stock kernel. They follow the clock of
-# shared_clock.h, so a small machine only needs longer. The caller provides a network namespace and an empty working directory.
-import base64
-import json
+# Many real agents on one core. Their clock waits for them, so a small machine only needs longer.
 import math
 import mmap
 import os
 import re
-import struct
 import subprocess
 import sys
 import time
 from pathlib import Path
-from typing import Any, Callable
+from typing import Any
 
+from fleet.rehearsed import ASKER, Rehearsed, address_of, name_of
 from harness import firewall, freeze, soon, spawn
 
 SEEDS = (1, 2, 3)
-ASKER = 4  # takes the commands
-CLOCK_BYTES = 1 << 20
-PATIENCE_S = 180
 
 
-def address_of(number: int) -> str:
-    return f"127.1.{number // 250}.{number % 250 + 1}"
-
-
-def name_of(number: int) -> str:
-    return f"prod-host-{number:04}"
-
-
-def new_key() -> str:
-    return base64.b64encode(os.urandom(32)).decode()
-
-
-class Cluster:
+class Cluster(Rehearsed):
     def __init__(self, program: Path, size: int, has_store: bool) -> None:
-        self.program = program
-        self.settings: dict[str, Any] = {"label": "production", "encrypt_key": new_key(), "store": has_store}
-        self.agents: dict[int, subprocess.Popen[bytes]] = {}
-        self.environment = {**os.environ, "LD_PRELOAD": str(program.parent / "bench/libfleet-paced.so")}
-
-        subprocess.run(["ip", "link", "set", "lo", "mtu", "1500"], check=True)
+        super().__init__(program, "libfleet-paced.so", size, has_store)
         for end in "dport", "sport":
             firewall(f"add rule ip bench in meta l4proto {{ tcp, udp }} th {end} 7946 counter accept")
-
-        with open("clock", "w+b") as file:
-            file.truncate(CLOCK_BYTES)
-            self.clock = mmap.mmap(file.fileno(), 0)
-        struct.pack_into("qqq", self.clock, 0, time.monotonic_ns(), time.time_ns() - time.monotonic_ns(), size)
 
         os.sched_setaffinity(0, [max(os.sched_getaffinity(0))])
         self.ticker = spawn(program.parent / "bench/fleet-ticker", stderr=None)
@@ -59,8 +31,8 @@ class Cluster:
         self.ticker.wait()
         self.crash(list(self.agents))
 
-    def now(self) -> float:
-        return int(struct.unpack_from("q", self.clock)[0]) / 1e9
+    def count_healthy(self) -> int:
+        return len(self.agents)
 
     def let_pass(self, seconds: float) -> None:
         until = self.now() + seconds
@@ -68,26 +40,14 @@ class Cluster:
         if self.now() < until:
             sys.exit("bench fleet: the clock has stopped")
 
-    def wait_for(self, what: str, holds: Callable[[], bool], pause_s: float = 0.5) -> None:
-        """As that of the harness, but on the agents' clock."""
-        deadline = self.now() + PATIENCE_S
-        while not holds():
-            if self.now() > deadline:
-                sys.exit(f"bench fleet: waited {PATIENCE_S} s in vain until {what}")
-            self.let_pass(pause_s)
-
     def start(self, number: int) -> None:
         role = ("web", "api", "worker")[number % 3]
-        config = {**self.settings, "node_name": name_of(number), "bind": address_of(number), "rpc_addr": address_of(number),
-                  "retry_join": [address_of(seed) for seed in SEEDS], "rejoin_after_leave": True, "data_dir": f"data{number}",
-                  "tags": {"role": role, "rack": f"r{number // 20}"}, "event_handlers": ["user:deploy=exit 1"]}
+        settings: dict[str, Any] = {"retry_join": [address_of(seed) for seed in SEEDS], "tags": {"role": role, "rack": f"r{number // 20}"}}
         if self.settings["store"]:
             checks = [{"ttl": "1h", "initial": "passing"}]
-            config["services"] = [{"name": name, "port": 8000, "checks": checks} for name in ("exporter", role, f"app{number % 10}")]
-        Path(f"{number}.json").write_text(json.dumps(config))
+            settings["services"] = [{"name": name, "port": 8000, "checks": checks} for name in ("exporter", role, f"app{number % 10}")]
 
-        self.agents[number] = spawn(self.program, "agent", "--config-file", f"{number}.json", log=Path(f"{number}.log"),
-                                    env={**self.environment, "FLEET_AGENT": str(number)})
+        self.start_agent(number, node_name=name_of(number), **settings)
 
     def restart(self, number: int) -> None:
         self.agents[number].terminate()
@@ -105,12 +65,8 @@ class Cluster:
             self.agents[number].kill()
             self.agents.pop(number).wait()
 
-    def run(self, command: str, number: int = ASKER) -> "subprocess.CompletedProcess[str]":
-        environment = {**self.environment, "HEARSAY_RPC_ADDR": f"{address_of(number)}:7373"}
-        return subprocess.run([self.program, *command.split()], env=environment, capture_output=True, text=True)
-
     def is_up_to_date(self, number: int) -> bool:
-        if self.run("members --status alive", number).stdout.count(" alive") != len(self.agents):
+        if not self.lists_the_healthy(number):
             return False
         if not self.settings["store"]:
             return True
@@ -128,12 +84,7 @@ class Cluster:
         details = subprocess.check_output(["ss", "-uamn", "src", f"{address_of(ASKER)}:7946"], text=True)
         return int(re.findall(r"rb(\d+)", details)[0]) // 2
 
-    def dropped_datagrams(self) -> int:
-        names, values = (line.split() for line in Path("/proc/net/snmp").read_text().splitlines() if line.startswith("Udp:"))
-        return int(values[names.index("RcvbufErrors")])
-
     def sent_bytes(self) -> int:
-        """Of all agents, with IP headers."""
         rules = subprocess.check_output(["nft", "list chain ip bench in"], text=True)
         return sum(map(int, re.findall(r"bytes (\d+)", rules)))
 

@@ -23,7 +23,7 @@ static int64_t real_ms(void)
 static void tick(struct shared_clock *shared)
 {
     int64_t now_ns = atomic_fetch_add(&shared->now_ns, NS_PER_MS) + NS_PER_MS;
-    for (struct sleeper *agent = shared->agents + 1; agent <= shared->agents + shared->agent_count; agent++) {
+    for (struct follower *agent = shared->agents + 1; agent <= shared->agents + shared->agent_count; agent++) {
         int64_t due_ns = agent->due_ns;
         if (due_ns != 0 && due_ns <= now_ns && atomic_compare_exchange_strong(&agent->due_ns, &due_ns, 0)) {
             syscall(SYS_tkill, (pid_t)agent->pid, WAKE_SIGNAL);
