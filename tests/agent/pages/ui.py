@@ -204,6 +204,13 @@ def a_thousand_members(tab: Tab, stage: Stage) -> None:
     tab.counts("[data-node]", 860)
     tab.press("1")
     tab.counts("#member-rows tr", 1000)
+    tab.counts("#members-cut", 0)
+
+    subprocess.run(["sh", Path(__file__).with_name("ui_feed.sh"), "1500", stage.work / "feed"], check=True)
+    tab.shows("#members-title, #members-cut", "Members (1500)", "the first 1,000 members")
+    tab.counts("#member-rows tr", 1000)
+    tab.open(f"http://{NET}.9:8000/ui/#members?q=cache-1499")
+    tab.shows("#member-rows", "cache-1499")
 
 
 def sites(tab: Tab, stage: Stage) -> None:

@@ -6,6 +6,7 @@ import { place } from "./address.js";
 import { age, at, endpoint, healthOf, link, make, milliseconds, patch, tagsOf, titled, troubles } from "./draw.js";
 
 const ORDER = ["failed", "suspect", "leaving", "alive", "left", "none"];
+const ROWS_MOST = 1000; // a browser needs seconds to lay out ten times as many
 const columns = [
   ["name", "Name", (m) => m.name],
   ["status", "Status", (m) => ORDER.indexOf(m.status)],
@@ -64,17 +65,18 @@ function rowOf(m, selected) {
 
 export function showMembers(shown, all, selected) {
   showColumns();
-  const lines = shown.toSorted(compare).map((m) => rowOf(m, selected));
+  const lines = shown.toSorted(compare).slice(0, ROWS_MOST).map((m) => rowOf(m, selected));
   const body = at("member-rows"), focused = document.activeElement;
   if (body.children.length !== lines.length || lines.some((one, i) => body.children[i] !== one)) {
     body.replaceChildren(...lines);
     if (focused?.matches?.("tr[data-name]") && focused.isConnected) focused.focus({ preventScroll: true });
   }
-  for (const name of rows.size > all.length ? [...rows.keys()] : []) {
-    if (!all.some((m) => m.name === name)) rows.delete(name);
+  for (const [name, row] of rows) {
+    if (!row.line.isConnected) rows.delete(name);
   }
   if (lines.length > 0 && !lines.some((one) => one.tabIndex === 0)) lines[0].tabIndex = 0;
   at("none").hidden = shown.length > 0;
+  at("members-cut").hidden = shown.length <= ROWS_MOST;
   at("members-title").textContent = shown.length === all.length ? `Members (${shown.length})` : `Members (${shown.length} of ${all.length})`;
   document.body.dataset.members = all.length;
 }
