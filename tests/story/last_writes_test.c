@@ -149,15 +149,37 @@ STORY(an_import_without_eager_copies_survives_a_leave_and_packet_loss)
     expect_keys_within(c, seconds(120), n1, 10000);
 }
 
+static void with_rare_rounds(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_cheap_store(c, o, number);
+    o->store_mode = HEARSAY_PUSH;
+    o->store_interval_ms = 60000;
+}
+
+static nodes first_holder(struct story *c, nodes among)
+{
+    for (unsigned i = 1; i <= story_world(c)->host_count; i++) {
+        if ((among & n(i)) != 0 && keys_of(c, n(i)) > 0) {
+            return n(i);
+        }
+    }
+    return nobody;
+}
+
 STORY(a_write_survives_several_leaves_in_a_row)
 {
-    start_stores(c, 5, with_cheap_store);
+    start_stores(c, 5, with_rare_rounds);
+    advance(c, seconds(120));
     write_keys(c, n5, 0, 1);
-    for (unsigned i = 5; i > 1; i--) {
-        leave(c, n(i));
-        finish_leave(c, n(i), PLAIN_LEAVE_S, false);
+
+    nodes staying = everyone;
+    for (unsigned i = 0; i < 4; i++) {
+        nodes holder = first_holder(c, staying);
+        leave(c, holder);
+        finish_leave(c, holder, PLAIN_LEAVE_S, false);
+        staying &= ~holder;
+        expect(c, first_holder(c, staying) != nobody, "a member still has the key");
     }
-    expect_keys_within(c, 0, n1, 1);
 }
 
 STORY(members_that_leave_together_hand_over_to_the_one_that_stays)
