@@ -147,9 +147,12 @@ static void load_stores(void)
         for (uint32_t i = 0; i < crowd.size; i++) {
             const struct hearsay_entry *entry = &services[i]->entry;
             struct hearsay_meeting meeting = {entry->version.origin, (uint32_t)(wall_ms() / 1000 - 1), wall_ms()};
-            bool is_own = meeting.member == s->node->replica->origin;
+            if (meeting.member == s->node->replica->origin) { /* this one dates the store, and the oldest members lead a purge */
+                meeting.epoch -= CATALOG_AGE_MS / 1000 + i;
+            }
+
             if (hearsay_store_load(s->node, entry) != HEARSAY_OK ||
-                (!is_own && hearsay_store_load_meeting(s->node, crowd.now, &meeting) != HEARSAY_OK)) {
+                hearsay_store_load_meeting(s->node, crowd.now, &meeting) != HEARSAY_OK) {
                 errx(1, "cannot load the store of %s", name_of(s));
             }
         }
