@@ -11,7 +11,7 @@ import tarfile
 
 sys.argv[1] = os.path.abspath(sys.argv[1])
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
-from stage import Agent, Stage, call, play_side_by_side, within
+from stage import NET, Agent, Stage, call, play_side_by_side, within
 
 KEY = "AAECAwQFBgcICQoLDA0ODw=="
 LACK = "memberlist's protocol has no "
@@ -105,5 +105,12 @@ def a_crash_is_explained_with_remedies_that_work(stage: Stage) -> None:
         assert "forgotten after reconnect_timeout" in " ".join(advice.split()) and not REFUSED_REMEDY.search(advice), advice
 
 
+def a_leave_that_reaches_nobody_names_no_refused_remedy(stage: Stage) -> None:
+    a = Agent(stage, "a", 1, "--protocol-personality", "memberlist", "--retry-join", f"{NET}.2").start()
+    left = a.call("leave")
+    within("the log warns", lambda: "nobody was told" in a.log.read_text())
+    assert "nobody was told" in left.stderr and not REFUSED_REMEDY.search(left.stderr + a.log.read_text()), left
+
+
 play_side_by_side([each_command_works_or_names_what_it_lacks, members_that_were_not_asked_are_not_silent,
-                   a_crash_is_explained_with_remedies_that_work])
+                   a_crash_is_explained_with_remedies_that_work, a_leave_that_reaches_nobody_names_no_refused_remedy])
