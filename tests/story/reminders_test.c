@@ -157,16 +157,18 @@ static uint64_t packets_sent_while_asking(struct story *c, const char *name)
     return host_of(c, n1)->traffic.packets_out - before;
 }
 
-STORY(a_flood_of_acknowledgements_causes_reminders_only_if_some_are_lost)
+STORY(a_flood_of_acknowledgements_causes_reminders_only_if_many_are_lost)
 {
     tell_story = story_world(c)->options.on_event;
     story_world(c)->options.on_event = hold_query;
     start(c, 160);
     advance(c, seconds(10));
+    lose(c, 0.02);
     uint64_t packets = packets_sent_while_asking(c, "nobody handles this");
-    expect(c, packets < 100, "it reminds nobody, but has sent %u packets", (unsigned)packets);
+    expect(c, packets < 100, "it reminds only the few that have not acknowledged, but has sent %u packets", (unsigned)packets);
+    lose(c, 0);
 
-    cut_one_way(c, from_to(3, 20), n1);
+    cut_one_way(c, from_to(3, 27), n1);
     ask(c, n1, "leader", "");
     advance(c, ms(100));
     cut_one_way(c, n2, n1);
