@@ -194,6 +194,50 @@ STORY(members_that_leave_together_hand_over_to_the_one_that_stays)
     expect_keys_within(c, 0, n1, 4);
 }
 
+STORY(members_that_leave_together_with_the_protocol_of_memberlist_are_no_heirs)
+{
+    start_stores(c, 5, with_cheap_store_of_memberlist);
+    latency(c, ms(1), ms(1));
+    write_keys(c, n5, 0, 1);
+    leave(c, except(n1));
+    expect_told_within(c, seconds(5), except(n1), HEARSAY_LEAVE_DONE, nobody);
+    expect_keys_within(c, 0, n1, 1);
+}
+
+STORY(an_heir_hands_over_what_its_restarted_writer_has_lost)
+{
+    start_stores(c, 3, with_rare_rounds);
+    advance(c, seconds(120));
+    write_keys(c, n3, 0, 1);
+    leave(c, n3);
+    finish_leave(c, n3, PLAIN_LEAVE_S, false);
+
+    nodes heir = first_holder(c, n1 | n2);
+    restart(c, n3);
+    join(c, n3, (n1 | n2) & ~heir);
+    advance(c, ms(300));
+    leave(c, heir);
+    finish_leave(c, heir, PLAIN_LEAVE_S, false);
+    expect(c, first_holder(c, except(heir)) != nobody, "a member still has the key");
+}
+
+STORY(a_rolling_restart_waits_for_the_store_that_has_returned_empty)
+{
+    start_stores(c, 2, with_store);
+    write_keys(c, n1, 0, 4000);
+    advance(c, seconds(20));
+    story_world(c)->options.link.bytes_per_second = SLOW;
+    leave(c, n2);
+    finish_leave(c, n2, PLAIN_LEAVE_S, false);
+
+    restart(c, n2);
+    join(c, n2, n1);
+    advance(c, ms(500));
+    leave(c, n1);
+    finish_leave(c, n1, WHOLE_LEAVE_S, false);
+    expect_keys_within(c, 0, n2, 4000);
+}
+
 STORY(a_whole_cluster_stops_without_delay_or_warning)
 {
     start_stores(c, 5, with_store);
