@@ -6,7 +6,7 @@
 #include "bench/clock.h"
 #include "bench/report.h"
 
-#include "core/serf/events.h"
+#include "core/serf/events/events.h"
 #include "core/wire/message.h"
 #include <hearsay/hearsay.h>
 

@@ -5,8 +5,8 @@
 #include "cli/candidates.h"
 
 #include "cli/kv/kv.h"
-#include "cli/plain.h"
-#include "cli/roster.h"
+#include "cli/base/plain.h"
+#include "cli/members/roster.h"
 #include "cli/service/service.h"
 #include "common/rpc/fields.h"
 

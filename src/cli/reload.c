@@ -2,9 +2,9 @@
  *
  * hearsay reload: what SIGHUP does, for containers without `kill`, and with the outcome.
  */
-#include "cli/client.h"
-#include "cli/command.h"
-#include "cli/plain.h"
+#include "cli/base/client.h"
+#include "cli/base/command.h"
+#include "cli/base/plain.h"
 #include "common/rpc/fields.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
  *
  * hearsay version.
  */
-#include "cli/command.h"
+#include "cli/base/command.h"
 
 #include <hearsay/hearsay.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
  */
 #include "property.h"
 
-#include "cli/command.h"
+#include "cli/base/command.h"
 
 #include <stdio.h>
 #include <string.h>

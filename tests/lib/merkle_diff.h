@@ -6,7 +6,7 @@
 #ifndef HEARSAY_TESTS_MERKLE_DIFF_H
 #define HEARSAY_TESTS_MERKLE_DIFF_H
 
-#include "core/store/merkle.h"
+#include "core/store/merkle/merkle.h"
 
 #define DIFF_LEAF_KEYS 16
 

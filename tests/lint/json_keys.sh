@@ -24,13 +24,13 @@ src/agent/config/config_json.c      a service definition from the configuration
 src/agent/services/own.c            a service definition from a client
 src/agent/web/timeline_earlier.c    events from another agent
 src/cli/doctor/doctor.c             the incidents, with their remedies in another product's words
-src/cli/info.c                      the agent's figures, whatever their names
+src/cli/status/info.c                      the agent's figures, whatever their names
 src/cli/kv/facts.c                  the agent's answers about the store, whatever their keys
-src/cli/overview.c                  the agent's lists of problems and of silent members
-src/cli/plain.c                     defines plain_put_json
+src/cli/status/overview.c                  the agent's lists of problems and of silent members
+src/cli/base/plain.c                     defines plain_put_json
 src/cli/service/service_list.c      the agent's lists of services and checks
 src/cli/service/service_register.c  service definitions from a file
-src/cli/status.c                    three answers of the agent, merged
+src/cli/status/status.c                    three answers of the agent, merged
 src/cli/why/why.c                   the incidents that the agent has found
 END
 }

@@ -2,7 +2,7 @@
  *
  * Tables are straight and fit the terminal, whatever script their cells use.
  */
-#include "cli/columns.h"
+#include "cli/base/columns.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

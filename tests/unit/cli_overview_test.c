@@ -2,7 +2,7 @@
  *
  * What `hearsay top` reads out of the agent's answer: the last record about a member is shown, but no late note hides how it went.
  */
-#include "cli/overview.h"
+#include "cli/status/overview.h"
 #include "core/wire/msgpack.h"
 
 #include <stdarg.h>

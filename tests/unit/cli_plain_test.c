@@ -9,9 +9,9 @@
 #include <cmocka.h>
 
 #include "agent/base/text.h"
-#include "cli/command.h"
+#include "cli/base/command.h"
 #include "cli/doctor/inspection.h"
-#include "cli/plain.h"
+#include "cli/base/plain.h"
 #include "core/wire/message.h"
 #include "core/wire/msgpack.h"
 #include "core/wire/serf_message.h"

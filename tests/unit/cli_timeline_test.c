@@ -3,7 +3,7 @@
  * The timeline of `hearsay why` tells each piece of evidence once, at any size of the cluster, and keeps separate troubles apart.
  */
 #include "cli/why/timeline.h"
-#include "cli/wrap.h"
+#include "cli/base/wrap.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

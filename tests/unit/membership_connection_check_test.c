@@ -9,9 +9,9 @@
 #include <cmocka.h>
 
 #include "parts.h"
-#include "core/detector/connection_check.h"
-#include "core/detector/watch_ring.h"
-#include "core/detector/watch_words.h"
+#include "core/detector/early/connection_check.h"
+#include "core/detector/early/watch_ring.h"
+#include "core/detector/early/watch_words.h"
 
 #include <stdio.h>
 #include <stdlib.h>

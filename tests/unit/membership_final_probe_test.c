@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "parts.h"
-#include "core/detector/final_probe.h"
+#include "core/detector/verdict/final_probe.h"
 
 #include <stdio.h>
 

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "parts.h"
-#include "core/serf/events.h"
+#include "core/serf/events/events.h"
 #include "core/wire/message.h"
 
 #include <stdio.h>

@@ -11,7 +11,7 @@
 
 #include "core/base/rng.h"
 #include "core/base/siphash.h"
-#include "core/store/hlc.h"
+#include "core/store/clock/hlc.h"
 
 #define DRIFT 10000
 #define NOON 1700000000000u /* ms */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * RPC and the other users of this host. With a token, the agent tells its own scripts which file holds it, so that their commands work
- * without a flag (cli/credential.h). Without one, it says once that every user can run handlers and send files.
+ * without a flag (cli/base/credential.h). Without one, it says once that every user can run handlers and send files.
  */
 #ifndef HEARSAY_AGENT_PROCESS_LOCAL_USERS_H
 #define HEARSAY_AGENT_PROCESS_LOCAL_USERS_H

@@ -3,7 +3,7 @@
  * hearsay decode: prints the gossip in a capture or in hex, decrypting it with a key. capture.c and dump.c find the datagrams, one after
  * the other, the library takes them apart; here they become lines for people or for programs.
  */
-#include "cli/command.h"
+#include "cli/base/command.h"
 #include "cli/decode/capture.h"
 #include "cli/decode/dump.h"
 #include "cli/decode/flows.h"
@@ -11,7 +11,7 @@
 #include "cli/decode/sealed_frames.h"
 #include "cli/doctor/dskit.h"
 #include "cli/doctor/look.h"
-#include "cli/plain.h"
+#include "cli/base/plain.h"
 #include "core/base/bytes.h"
 
 #include <hearsay/hearsay_uv.h>

@@ -3,8 +3,8 @@
  * The problems that hearsay agents report about themselves, as findings. See diagnosis.h.
  */
 #include "cli/doctor/diagnosis.h"
-#include "cli/plain.h"
-#include "cli/problem_text.h"
+#include "cli/base/plain.h"
+#include "cli/status/problem_text.h"
 
 /* While the views name a failed member, what doctor finds at its address decides. */
 static bool is_in_a_view(const struct census *c, const char *name)

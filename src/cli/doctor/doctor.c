@@ -3,14 +3,14 @@
  * hearsay doctor: looks at every member that the seeds know, compares what they believe, and prints findings, worst first. It joins nothing
  * and costs each member one state sync and three pings. census.c gathers, diagnosis_*.c judge, findings.c prints.
  */
-#include "cli/command.h"
+#include "cli/base/command.h"
 #include "cli/doctor/behind_hubs.h"
 #include "cli/doctor/diagnosis.h"
 #include "cli/doctor/look.h"
 #include "cli/doctor/seeds.h"
 #include "cli/doctor/whereabouts.h"
-#include "cli/plain.h"
-#include "cli/problem_text.h"
+#include "cli/base/plain.h"
+#include "cli/status/problem_text.h"
 
 #include <poll.h>
 #include <stdio.h>

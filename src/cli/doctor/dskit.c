@@ -5,7 +5,7 @@
 #include "cli/doctor/dskit.h"
 
 #include "cli/doctor/protobuf.h"
-#include "cli/plain.h"
+#include "cli/base/plain.h"
 #include "core/wire/snappy.h"
 
 #define HEARTBEAT_MAX_S (UINT64_C(1) << 40) /* keeps sums and differences of times from overflowing */

@@ -4,7 +4,7 @@
  */
 #include "cli/doctor/findings.h"
 
-#include "cli/problem_text.h"
+#include "cli/status/problem_text.h"
 #include "common/rpc/json.h"
 
 #include <stdarg.h>

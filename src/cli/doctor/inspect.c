@@ -3,7 +3,7 @@
  * hearsay inspect: looks at any memberlist or Serf node from outside. One exchange that carries no members, so our name never enters the
  * cluster, and a few pings. inspection.c prints what was seen.
  */
-#include "cli/command.h"
+#include "cli/base/command.h"
 #include "cli/doctor/inspection.h"
 #include "cli/doctor/look.h"
 #include "cli/doctor/product.h"

@@ -4,8 +4,8 @@
  */
 #include "cli/doctor/rings.h"
 
-#include "cli/columns.h"
-#include "cli/plain.h"
+#include "cli/base/columns.h"
+#include "cli/base/plain.h"
 #include "common/address.h"
 
 /* One ring of one view, while it is merged. */

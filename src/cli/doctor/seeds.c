@@ -4,7 +4,7 @@
  */
 #include "cli/doctor/seeds.h"
 
-#include "cli/client.h"
+#include "cli/base/client.h"
 #include "cli/doctor/whereabouts.h"
 #include "common/address.h"
 #include "common/rpc/fields.h"

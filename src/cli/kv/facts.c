@@ -4,9 +4,9 @@
  */
 #include "cli/kv/facts.h"
 
-#include "cli/columns.h"
-#include "cli/command.h"
-#include "cli/plain.h"
+#include "cli/base/columns.h"
+#include "cli/base/command.h"
+#include "cli/base/plain.h"
 #include "core/wire/msgpack.h"
 
 #include <inttypes.h>

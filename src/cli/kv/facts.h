@@ -7,7 +7,7 @@
 #define HEARSAY_CLI_FACTS_H
 
 #include "core/base/cursor.h"
-#include "cli/client.h"
+#include "cli/base/client.h"
 
 #include <jansson.h>
 

@@ -5,7 +5,7 @@
 #include "cli/kv/kv.h"
 
 #include "agent/config/setup.h"
-#include "cli/plain.h"
+#include "cli/base/plain.h"
 #include "common/rpc/fields.h"
 
 #include <inttypes.h>

@@ -6,8 +6,8 @@
 #ifndef HEARSAY_CLI_KV_H
 #define HEARSAY_CLI_KV_H
 
-#include "cli/client.h"
-#include "cli/command.h"
+#include "cli/base/client.h"
+#include "cli/base/command.h"
 #include "common/input/lines.h"
 #include "common/rpc/json.h"
 

@@ -3,9 +3,9 @@
  * hearsay kv get: the value of one entry, byte for byte.
  */
 #include "cli/kv/kv.h"
-#include "cli/plain.h"
+#include "cli/base/plain.h"
 
-#include "cli/columns.h"
+#include "cli/base/columns.h"
 #include "common/rpc/fields.h"
 
 #include <errno.h>

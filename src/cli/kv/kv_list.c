@@ -4,8 +4,8 @@
  */
 #include "cli/kv/lines.h"
 
-#include "cli/columns.h"
-#include "cli/plain.h"
+#include "cli/base/columns.h"
+#include "cli/base/plain.h"
 #include "common/rpc/fields.h"
 #include "core/wire/msgpack.h"
 

@@ -4,7 +4,7 @@
  */
 #include "cli/kv/facts.h"
 #include "cli/kv/kv.h"
-#include "cli/plain.h"
+#include "cli/base/plain.h"
 
 #include <stdlib.h>
 #include <string.h>

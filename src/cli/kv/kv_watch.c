@@ -3,9 +3,9 @@
  * hearsay kv watch: changes as they happen, until interrupted.
  */
 #include "cli/kv/kv.h"
-#include "cli/plain.h"
+#include "cli/base/plain.h"
 
-#include "cli/value.h"
+#include "cli/base/value.h"
 #include "common/rpc/fields.h"
 #include "core/wire/msgpack.h"
 

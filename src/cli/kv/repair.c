@@ -4,7 +4,7 @@
  */
 #include "cli/kv/facts.h"
 #include "cli/kv/kv.h"
-#include "cli/value.h"
+#include "cli/base/value.h"
 #include "common/rpc/fields.h"
 
 #include <stdlib.h>

@@ -6,8 +6,8 @@
 #ifndef HEARSAY_CLI_SERVICE_H
 #define HEARSAY_CLI_SERVICE_H
 
-#include "cli/client.h"
-#include "cli/command.h"
+#include "cli/base/client.h"
+#include "cli/base/command.h"
 
 #include <jansson.h>
 

@@ -3,7 +3,7 @@
  * hearsay sim items: how long one item takes to reach all nodes, compared with sending it to one.
  */
 #include "cli/sim/sim.h"
-#include "cli/value.h"
+#include "cli/base/value.h"
 #include "sim/item_cluster.h"
 #include "common/rpc/json.h"
 

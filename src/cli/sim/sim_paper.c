@@ -3,7 +3,7 @@
  * hearsay sim paper: are the published sentences and tables true of us?
  */
 #include "cli/sim/sim.h"
-#include "cli/value.h"
+#include "cli/base/value.h"
 
 #include "sim/paper/paper.h"
 

@@ -4,7 +4,7 @@
  */
 #include "agent/base/disk.h"
 #include "cli/sim/sim.h"
-#include "cli/value.h"
+#include "cli/base/value.h"
 #include "common/input/blanks.h"
 
 #include "sim/model/spread_plot.h"

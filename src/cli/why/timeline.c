@@ -4,8 +4,8 @@
  */
 #include "cli/why/timeline.h"
 
-#include "cli/columns.h"
-#include "cli/wrap.h"
+#include "cli/base/columns.h"
+#include "cli/base/wrap.h"
 
 #include <jansson.h>
 #include <time.h>

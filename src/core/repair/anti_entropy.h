@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Repairs what gossip has missed, whatever kind of rumour it was. A node's knowledge is a set of facts: each living member with its
- * identity and incarnation, and each recent sender of events or notices with its highest number (serf/history.h).
+ * identity and incarnation, and each recent sender of events or notices with its highest number (serf/history/history.h).
  *
  *     prober                         probed
  *     ping with the sum of facts ->

@@ -4,7 +4,7 @@
  */
 #include "core/replication/exchange.h"
 
-#include "core/store/purge.h"
+#include "core/store/deletes/purge.h"
 
 #define TOLD_BEHIND_MS 65000 /* at most: store_message_put_head */
 

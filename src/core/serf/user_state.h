@@ -6,10 +6,10 @@
 #ifndef HEARSAY_SERF_USER_STATE_H
 #define HEARSAY_SERF_USER_STATE_H
 
-#include "core/serf/events.h"
+#include "core/serf/events/events.h"
 #include "core/serf/broadcasts.h"
 #include "core/serf/presence.h"
-#include "core/serf/queries.h"
+#include "core/serf/queries/queries.h"
 
 struct serf {
     struct presence presence;

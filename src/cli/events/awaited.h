@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The members whose answers a query still waits for. It follows the list of members on a connection of its own, so a command can end when
+ * the silent ones have failed.
+ */
+#ifndef HEARSAY_CLI_AWAITED_H
+#define HEARSAY_CLI_AWAITED_H
+
+#include "cli/base/command.h"
+#include "cli/members/roster.h"
+
+#include <jansson.h>
+
+enum awaited_mode {
+    AWAIT_TIMEOUT, /* nobody knows who will answer */
+    AWAIT_ACKS,
+    AWAIT_ANSWERS, /* of scripts, which take their time */
+    AWAIT_AGENTS,  /* hearsay agents answer at once, and others only acknowledge; suspects are not waited for */
+};
+
+#define AWAITED_TEXT 256
+
+struct awaited {
+    enum awaited_mode mode;
+    const struct flag_list *nodes, *tags; /* only these; NULL or empty = all */
+    struct client client;
+    struct roster roster;
+    uint64_t asked_at; /* for the roster */
+    json_t *heard;     /* by name: true = it answered, false = it acknowledged */
+    json_t *left_at;   /* by name: when we saw that it had left without an answer */
+    json_t *unheard;   /* the names of the members that were addressed at the start, and have sent nothing yet */
+    size_t answers, living;
+};
+
+void awaited_open(struct awaited *a, enum awaited_mode mode, const struct flag_list *nodes, const struct flag_list *tags);
+void awaited_close(struct awaited *a);
+void awaited_note(struct awaited *a, struct hearsay_bytes from, bool is_answer);
+/* Whether every member that was asked has answered. */
+bool awaited_is_complete(const struct awaited *a);
+/* For a pause in the answers: whether anybody may still answer. names gets the silent members, such as "a, b and 3 more". */
+bool awaited_is_anybody(struct awaited *a, bool is_late, char names[AWAITED_TEXT]);
+/* Says on standard error how many of the addressed members have sent nothing, if there are any. */
+void awaited_warn_of_unheard(const struct awaited *a);
+
+#endif

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A query over RPC: what is asked of whom, and the answers as they come until its time is over.
+ */
+#ifndef HEARSAY_CLI_QUERY_H
+#define HEARSAY_CLI_QUERY_H
+
+#include "cli/events/awaited.h"
+#include "cli/base/client.h"
+#include "cli/base/command.h"
+
+struct query {
+    const char *name;
+    struct hearsay_bytes payload;         /* data NULL = none */
+    const struct flag_list *nodes, *tags; /* filters: names, KEY=REGEXP; NULL = none */
+    bool wants_acks;
+    bool warns_of_unheard; /* query_wait counts the members that sent nothing, on standard error */
+    uint8_t relays;
+    int64_t timeout_ms; /* 0 = the agent's default */
+    /* Acks and answers. from and payload are borrowed. */
+    void (*on_ack)(void *context, struct hearsay_bytes from);
+    void (*on_answer)(void *context, struct hearsay_bytes from, struct hearsay_bytes payload);
+    enum awaited_mode awaits;
+    char *silent; /* NULL, or AWAITED_TEXT bytes for the names of living members that did not answer */
+    void *context;
+};
+
+/* KEY=REGEXP from flags as a map, and the role if there is one. False after saying which is none. */
+bool query_put_tags(struct writer *w, const struct flag_list *tags, const char *role);
+/* Asks. False after saying why the agent did not take it. */
+bool query_send(struct client *client, const struct query *q);
+/* Waits until the time of the query is over, or all who can answer have answered. False after saying why. */
+bool query_wait(struct client *client, const struct query *q);
+/* Returns false, after saying so, if the flag's value is no regular expression. */
+bool query_check_expression(const char *flag, const char *text);
+
+#endif
