@@ -47,7 +47,7 @@ static void read_member(struct evidence *e, json_t *row)
     e->parties[party].since_ms = NOW_MS - age_ms;
 }
 
-static void read_knock(struct evidence *e, json_t *row)
+static void read_connect_test(struct evidence *e, json_t *row)
 {
     static const char *const outcomes[FACT_OTHER] = {
         [FACT_REFUSED] = "refused", [FACT_OCCUPIED] = "occupied", [FACT_NO_ROUTE] = "no-route", [FACT_LATE] = "late"};
@@ -62,10 +62,10 @@ static void read_knock(struct evidence *e, json_t *row)
 static struct sample read_sample(const char *path)
 {
     struct sample s = {.evidence = evidence_create("n1", NOW_MS)};
-    json_t *root = json_load_file(path, 0, NULL), *members, *documents, *knocks = NULL;
+    json_t *root = json_load_file(path, 0, NULL), *members, *documents, *connect_tests = NULL;
     const char *focus;
-    CHECK(json_unpack(root, "{s:s, s:o, s:o, s?o !}", "focus", &focus, "members", &members, "documents", &documents, "knocks", &knocks) ==
-          0);
+    CHECK(json_unpack(root, "{s:s, s:o, s:o, s?o !}", "focus", &focus, "members", &members, "documents", &documents, "knocks",
+                      &connect_tests) == 0);
 
     for (size_t i = 0; i < json_array_size(members); i++) {
         read_member(s.evidence, json_array_get(members, i));
@@ -76,8 +76,8 @@ static struct sample read_sample(const char *path)
         (void)problem_set_add(&s.problems, json_object_iter_key(at), bytes_of_string(document), NOW_MS);
         free(document);
     }
-    for (size_t i = 0; i < json_array_size(knocks); i++) {
-        read_knock(s.evidence, json_array_get(knocks, i));
+    for (size_t i = 0; i < json_array_size(connect_tests); i++) {
+        read_connect_test(s.evidence, json_array_get(connect_tests, i));
     }
 
     s.focus = evidence_party(s.evidence, focus);

@@ -53,7 +53,7 @@ struct survivor_claim {
     int fd;           /* 0 = it has none */
     bool was_taken;   /* by a survivor */
     enum fate fate;   /* of the event that waits for the lock; kept here, since other scripts may empty the notes */
-    uint64_t writer;  /* see notes_writer; 0 = no event waits */
+    uint64_t writer;  /* see lock_file_writer; 0 = no event waits */
     bool is_released; /* it no longer waits for the lock of events */
     struct survivor_report report;
 };

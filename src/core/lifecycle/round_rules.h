@@ -38,19 +38,19 @@ enum round_finding {
 
 struct round_facts {
     /* the node */
-    uint32_t interval_ms;  /* the join interval; 0 = none */
-    bool never_repeats;    /* the host has set the interval to 0 on purpose, and has not just left the default */
-    bool heals;            /* the option `healing` */
-    bool is_joining;       /* it has met nobody yet, and is not ready */
-    bool is_leaving;       /* or has been evicted */
-    bool is_on_trial;      /* its key or label has changed, so it exchanges no data until it has found its own cluster (belonging.h) */
-    bool is_alone;         /* it knows no other living member */
-    bool lacks_hub;        /* others can reach it only through a hub, and it has lost that hub */
-    bool has_leading_list; /* there is an interval, and a REPEATED list that is not over; the newest such list *leads* */
+    uint32_t interval_ms;      /* the join interval; 0 = none */
+    bool never_repeats;        /* the host has set the interval to 0 on purpose, and has not just left the default */
+    bool heals;                /* the option `healing` */
+    bool is_joining;           /* it has met nobody yet, and is not ready */
+    bool is_leaving;           /* or has been evicted */
+    bool is_on_trial;          /* its key or label has changed, so it exchanges no data until it has found its own cluster (belonging.h) */
+    bool is_alone;             /* it knows no other living member */
+    bool lacks_hub;            /* others can reach it only through a hub, and it has lost that hub */
+    bool has_newest_seed_list; /* there is an interval, and a REPEATED list that is not over */
 
     /* the list */
     enum hearsay_seed_kind kind;
-    bool is_leading;
+    bool is_newest;        /* of those lists */
     bool is_awaited;       /* it keeps the node joining */
     bool is_over;          /* the host has been told that no round follows */
     bool has_joined;       /* one of its rounds has reached a seed */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * See knocks.h. A task looks at the sockets a few times, so they need no handles. The knock closes its half of the connection at once; a
- * running process then closes the other, and a frozen one does not.
+ * See connect_tests.h. A task looks at the sockets a few times, so they need no handles. The connect test closes its half of the connection
+ * at once; a running process then closes the other, and a frozen one does not.
  */
-#include "agent/peers/knocks.h"
+#include "agent/peers/connect_tests.h"
 
 #include "common/address.h"
 #include "core/turn/hub_view.h"
@@ -25,12 +25,12 @@
 #define REPEATED_MS 900
 #define TRIES 2
 
-static uint64_t now_of(const struct knocks *k)
+static uint64_t now_of(const struct connect_tests *k)
 {
     return hearsay_uv_now(k->agent->uv);
 }
 
-static void hang_up(struct knock *one)
+static void hang_up(struct connect_test *one)
 {
     if (one->fd >= 0) {
         close(one->fd);
@@ -38,13 +38,13 @@ static void hang_up(struct knock *one)
     one->fd = -1;
 }
 
-/* The queue of a frozen process takes only so many connections. So that one stays open, and serves the next knock too. */
-static void end_knock(const struct knocks *k, struct knock *one, enum fact_kind outcome)
+/* The queue of a frozen process takes only so many connections. So that one stays open, and serves the next connect test too. */
+static void end_connect_test(const struct connect_tests *k, struct connect_test *one, enum fact_kind outcome)
 {
     if (outcome != FACT_MUTE) {
         hang_up(one);
     }
-    one->stage = KNOCK_OVER;
+    one->stage = CONNECT_TEST_OVER;
     one->outcome = outcome;
     one->ended_at = now_of(k);
 }
@@ -91,28 +91,28 @@ static void set_option(int fd, int level, int name, int value)
     (void)setsockopt(fd, level, name, &value, sizeof value);
 }
 
-/* ---- one knock ---- */
+/* ---- one connect test ---- */
 
-static void on_error(const struct knocks *k, struct knock *one, int error)
+static void on_error(const struct connect_tests *k, struct connect_test *one, int error)
 {
     if (error == ECONNREFUSED) {
-        end_knock(k, one, FACT_REFUSED);
+        end_connect_test(k, one, FACT_REFUSED);
     } else if (error == ETIMEDOUT || error == EHOSTUNREACH || error == ENETUNREACH) {
-        end_knock(k, one, FACT_TIMED_OUT);
+        end_connect_test(k, one, FACT_TIMED_OUT);
     } else {
-        end_knock(k, one, FACT_OTHER);
+        end_connect_test(k, one, FACT_OTHER);
     }
     one->round_trip_ms = 0;
     one->own_fault = one->outcome == FACT_TIMED_OUT && has_lost_link(k->agent) ? "Its network interface has no link." : NULL;
 }
 
-static void dial(const struct knocks *k, struct knock *one)
+static void dial(const struct connect_tests *k, struct connect_test *one)
 {
     struct sockaddr_storage to;
     int family = address_family(&one->address);
     socklen_t size = address_to_system(&one->address, family, &to);
-    one->stage = KNOCK_CONNECTING;
-    one->until_at = now_of(k) + (one->aim == KNOCK_STATE ? STATE_WAIT_US : DELAY_WAIT_US);
+    one->stage = CONNECT_TEST_CONNECTING;
+    one->until_at = now_of(k) + (one->aim == CONNECT_TEST_STATE ? STATE_WAIT_US : DELAY_WAIT_US);
     one->fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (one->fd < 0) {
         on_error(k, one, errno);
@@ -136,7 +136,7 @@ static struct tcp_info info_of(int fd)
     return info;
 }
 
-static void take_round_trip(struct knock *one, uint32_t ms)
+static void take_round_trip(struct connect_test *one, uint32_t ms)
 {
     one->round_trip_ms = ms;
     one->doubtful_ms = 0;
@@ -148,7 +148,7 @@ static void take_round_trip(struct knock *one, uint32_t ms)
 }
 
 /* The system repeats our FIN only after three round trips, so an earlier acknowledgement answers the first one. */
-static void confirm_round_trip(const struct knocks *k, struct knock *one)
+static void confirm_round_trip(const struct connect_tests *k, struct connect_test *one)
 {
     uint64_t waited_ms = agent_ago_ms(k->agent, one->connected_at);
     if (info_of(one->fd).tcpi_state != TCP_FIN_WAIT1) {
@@ -159,7 +159,7 @@ static void confirm_round_trip(const struct knocks *k, struct knock *one)
 }
 
 /* A handshake that was repeated after a loss looks like a long one. */
-static void on_connected(const struct knocks *k, struct knock *one)
+static void on_connected(const struct connect_tests *k, struct connect_test *one)
 {
     one->own_fault = NULL;
     one->doubtful_ms = info_of(one->fd).tcpi_rtt / 1000;
@@ -171,7 +171,7 @@ static void on_connected(const struct knocks *k, struct knock *one)
     set_option(one->fd, IPPROTO_TCP, TCP_KEEPIDLE, 5);
     set_option(one->fd, IPPROTO_TCP, TCP_KEEPINTVL, 1);
     (void)shutdown(one->fd, SHUT_WR);
-    one->stage = KNOCK_CONNECTED;
+    one->stage = CONNECT_TEST_CONNECTED;
     one->connected_at = now_of(k);
     one->until_at = now_of(k) + ANSWER_WAIT_US + one->doubtful_ms * UINT64_C(1000);
 }
@@ -181,9 +181,9 @@ static bool is_ready(int fd, short events)
     return poll(&(struct pollfd){.fd = fd, .events = events}, 1, 0) > 0;
 }
 
-static void advance(const struct knocks *k, struct knock *one)
+static void advance(const struct connect_tests *k, struct connect_test *one)
 {
-    if (one->stage == KNOCK_CONNECTING && is_ready(one->fd, POLLOUT)) {
+    if (one->stage == CONNECT_TEST_CONNECTING && is_ready(one->fd, POLLOUT)) {
         int error = 0;
         (void)getsockopt(one->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof error});
         if (error == 0 || error == ECONNRESET) {
@@ -191,34 +191,34 @@ static void advance(const struct knocks *k, struct knock *one)
         } else {
             on_error(k, one, error);
         }
-    } else if (one->stage == KNOCK_CONNECTED && is_ready(one->fd, POLLIN)) {
-        one->stage = KNOCK_CLOSED;
+    } else if (one->stage == CONNECT_TEST_CONNECTED && is_ready(one->fd, POLLIN)) {
+        one->stage = CONNECT_TEST_CLOSED;
     }
 
-    bool is_connected = one->stage == KNOCK_CONNECTED || one->stage == KNOCK_CLOSED;
+    bool is_connected = one->stage == CONNECT_TEST_CONNECTED || one->stage == CONNECT_TEST_CLOSED;
     if (is_connected && one->doubtful_ms > 0) {
         confirm_round_trip(k, one);
     }
-    if (is_connected && one->doubtful_ms == 0 && one->aim == KNOCK_DELAY) {
-        end_knock(k, one, FACT_OTHER);
+    if (is_connected && one->doubtful_ms == 0 && one->aim == CONNECT_TEST_DELAY) {
+        end_connect_test(k, one, FACT_OTHER);
     }
 
-    if (one->stage == KNOCK_OVER || now_of(k) < one->until_at) {
+    if (one->stage == CONNECT_TEST_OVER || now_of(k) < one->until_at) {
         return;
     }
-    if (one->stage == KNOCK_CONNECTING) {
+    if (one->stage == CONNECT_TEST_CONNECTING) {
         on_error(k, one, ETIMEDOUT);
     } else {
-        end_knock(k, one, one->stage == KNOCK_CLOSED ? FACT_OCCUPIED : FACT_MUTE);
+        end_connect_test(k, one, one->stage == CONNECT_TEST_CLOSED ? FACT_OCCUPIED : FACT_MUTE);
     }
 }
 
-/* ---- all knocks ---- */
+/* ---- all connect tests ---- */
 
-static void drop_older_than(struct knocks *k, uint64_t age_us)
+static void drop_older_than(struct connect_tests *k, uint64_t age_us)
 {
     for (size_t i = k->count; i-- > 0;) {
-        if (k->at[i].stage == KNOCK_OVER && now_of(k) - k->at[i].began_at >= age_us) {
+        if (k->at[i].stage == CONNECT_TEST_OVER && now_of(k) - k->at[i].began_at >= age_us) {
             hang_up(&k->at[i]);
             k->at[i] = k->at[--k->count];
         }
@@ -227,25 +227,26 @@ static void drop_older_than(struct knocks *k, uint64_t age_us)
 
 static void look_at_sockets(void *part)
 {
-    struct knocks *k = part;
-    bool was_waiting = knocks_are_waiting(k, k->round);
-    for (struct knock *one = k->at; one < k->at + k->count; one++) {
+    struct connect_tests *k = part;
+    bool was_waiting = connect_tests_are_waiting(k, k->round);
+    for (struct connect_test *one = k->at; one < k->at + k->count; one++) {
         advance(k, one);
     }
     drop_older_than(k, KEPT_US);
 
     if (k->count > 0) {
-        agent_later(k->agent, knocks_are_waiting(k, k->round) ? LOOK_EVERY_MS : KEPT_US / 1000, look_at_sockets, k);
+        agent_later(k->agent, connect_tests_are_waiting(k, k->round) ? LOOK_EVERY_MS : KEPT_US / 1000, look_at_sockets, k);
     }
-    if (was_waiting && !knocks_are_waiting(k, k->round)) {
+    if (was_waiting && !connect_tests_are_waiting(k, k->round)) {
         agent_changed(k->agent);
     }
 }
 
 /* NULL if there is no room. */
-static struct knock *find_knock(struct knocks *k, const char *name, const struct hearsay_address *address, enum knock_aim aim)
+static struct connect_test *find_connect_test(struct connect_tests *k, const char *name, const struct hearsay_address *address,
+                                              enum connect_test_aim aim)
 {
-    struct knock *one = k->at;
+    struct connect_test *one = k->at;
     while (one < k->at + k->count && strcmp(one->name, name) != 0) {
         one++;
     }
@@ -256,29 +257,29 @@ static struct knock *find_knock(struct knocks *k, const char *name, const struct
     if (one < k->at + k->count) {
         hang_up(one);
     } else {
-        drop_older_than(k, k->count == KNOCKS_MAX ? UNWANTED_US : KEPT_US);
-        if (k->count == KNOCKS_MAX) {
+        drop_older_than(k, k->count == CONNECT_TESTS_MAX ? UNWANTED_US : KEPT_US);
+        if (k->count == CONNECT_TESTS_MAX) {
             return NULL;
         }
         one = &k->at[k->count++];
     }
-    *one = (struct knock){.address = *address, .aim = aim, .fd = -1, .outcome = FACT_OTHER};
+    *one = (struct connect_test){.address = *address, .aim = aim, .fd = -1, .outcome = FACT_OTHER};
     snprintf(one->name, sizeof one->name, "%s", name);
     return one;
 }
 
-void knocks_begin(struct knocks *k, const char *name, const struct hearsay_address *address, enum knock_aim aim)
+void connect_tests_begin(struct connect_tests *k, const char *name, const struct hearsay_address *address, enum connect_test_aim aim)
 {
     bool can_dial = k->agent->loop != NULL && !views_is_behind_hubs(k->agent->node, address);
-    struct knock *one = can_dial ? find_knock(k, name, address, aim) : NULL;
-    if (one == NULL || one->stage != KNOCK_OVER) {
+    struct connect_test *one = can_dial ? find_connect_test(k, name, address, aim) : NULL;
+    if (one == NULL || one->stage != CONNECT_TEST_OVER) {
         return;
     }
 
     one->began_at = now_of(k);
     one->round = k->round;
     if (one->fd >= 0 && !is_ready(one->fd, POLLIN)) {
-        end_knock(k, one, FACT_MUTE);
+        end_connect_test(k, one, FACT_MUTE);
     } else {
         hang_up(one);
         dial(k, one);
@@ -286,19 +287,19 @@ void knocks_begin(struct knocks *k, const char *name, const struct hearsay_addre
     agent_later(k->agent, LOOK_EVERY_MS, look_at_sockets, k);
 }
 
-bool knocks_are_waiting(const struct knocks *k, uint32_t round)
+bool connect_tests_are_waiting(const struct connect_tests *k, uint32_t round)
 {
-    for (const struct knock *one = k->at; one < k->at + k->count; one++) {
-        if (one->stage != KNOCK_OVER && one->round <= round) {
+    for (const struct connect_test *one = k->at; one < k->at + k->count; one++) {
+        if (one->stage != CONNECT_TEST_OVER && one->round <= round) {
             return true;
         }
     }
     return false;
 }
 
-void knocks_forget_delays(struct knocks *k, uint64_t before)
+void connect_tests_forget_delays(struct connect_tests *k, uint64_t before)
 {
-    for (struct knock *one = k->at; one < k->at + k->count; one++) {
+    for (struct connect_test *one = k->at; one < k->at + k->count; one++) {
         if (one->began_at < before) {
             one->round_trip_ms = 0;
             one->own_fault = NULL;
@@ -306,12 +307,12 @@ void knocks_forget_delays(struct knocks *k, uint64_t before)
     }
 }
 
-void knocks_report(const struct knocks *k, struct evidence *e)
+void connect_tests_report(const struct connect_tests *k, struct evidence *e)
 {
-    for (const struct knock *one = k->at; one < k->at + k->count; one++) {
+    for (const struct connect_test *one = k->at; one < k->at + k->count; one++) {
         int64_t at_ms = e->now_ms - (int64_t)agent_ago_ms(k->agent, one->ended_at);
         struct fact fact = {one->outcome, e->asker, evidence_find(e, one->name), at_ms, at_ms, TRIES, .total = TRIES};
-        if (one->aim == KNOCK_STATE) {
+        if (one->aim == CONNECT_TEST_STATE) {
             evidence_add(e, fact);
         }
 
@@ -325,7 +326,7 @@ void knocks_report(const struct knocks *k, struct evidence *e)
     }
 }
 
-void knocks_deinit(struct knocks *k)
+void connect_tests_deinit(struct connect_tests *k)
 {
     while (k->count > 0) {
         hang_up(&k->at[--k->count]);

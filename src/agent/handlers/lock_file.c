@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * See notes.h.
+ * See lock_file.h.
  */
-#include "agent/handlers/notes.h"
+#include "agent/handlers/lock_file.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,7 +17,7 @@ static struct note format(const char *before, struct note_key key, const char *a
 }
 
 /* 0.6.0 ignores what stands before the key, so it reads each event that must not run again as missed. */
-struct note notes_line(struct note_key key, enum fate fate)
+struct note lock_file_line(struct note_key key, enum fate fate)
 {
     static const struct {
         const char *before, *after;
@@ -28,14 +28,14 @@ struct note notes_line(struct note_key key, enum fate fate)
     return format(words[fate].before, key, words[fate].after);
 }
 
-struct note notes_alias(struct note_key key, uint64_t writer)
+struct note lock_file_alias(struct note_key key, uint64_t writer)
 {
     char rest[32];
     (void)snprintf(rest, sizeof rest, " was %" PRIx64, writer);
     return format("", key, rest);
 }
 
-uint64_t notes_writer(const char *notes, struct note_key key)
+uint64_t lock_file_writer(const char *notes, struct note_key key)
 {
     struct note start = format("", key, " was ");
     const char *line = strstr(notes, start.text);
@@ -49,15 +49,15 @@ static bool has_line(const char *notes, struct note note)
     return strstr(notes, line) != NULL;
 }
 
-enum fate notes_fate(const char *notes, struct note_key key)
+enum fate lock_file_fate(const char *notes, struct note_key key)
 {
-    bool is_done_by_former_release = has_line(notes, format("", key, "")) && strstr(notes, NOTES_STOPPED "\n") != NULL;
+    bool is_done_by_former_release = has_line(notes, format("", key, "")) && strstr(notes, LOCK_FILE_STOPPED "\n") != NULL;
     if (is_done_by_former_release) {
         return FATE_DONE;
     }
 
     enum fate fate = FATE_DONE;
-    while (fate != FATE_OPEN && !has_line(notes, notes_line(key, fate))) {
+    while (fate != FATE_OPEN && !has_line(notes, lock_file_line(key, fate))) {
         fate--;
     }
     return fate;

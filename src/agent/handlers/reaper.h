@@ -2,18 +2,18 @@
  *
  * As process 1 of a container the agent inherits whatever loses its parent there, and nobody else can bury it. Elsewhere this does nothing.
  */
-#ifndef HEARSAY_AGENT_ORPHANS_H
-#define HEARSAY_AGENT_ORPHANS_H
+#ifndef HEARSAY_AGENT_REAPER_H
+#define HEARSAY_AGENT_REAPER_H
 
 #include <stdbool.h>
 #include <uv.h>
 
-struct orphans {
+struct reaper {
     uv_signal_t signal;
     bool is_open;
 };
 
-void orphans_open(struct orphans *orphans, uv_loop_t *loop);
-void orphans_close(struct orphans *orphans);
+void reaper_open(struct reaper *reaper, uv_loop_t *loop);
+void reaper_close(struct reaper *reaper);
 
 #endif
