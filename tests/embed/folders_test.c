@@ -114,20 +114,40 @@ static void an_item_is_taken_from_the_directory_of_the_call(void **state)
     world_until(w, exists("../start/items/.hearsay/cluster"));
 }
 
-static void a_store_that_began_without_room_is_opened_in_its_place(void **state)
+static struct told *start_without_room(struct world *w, struct hearsay_uv_options *options)
 {
-    struct world *w = *state;
-    struct hearsay_uv_options options;
-    world_options(w, 0, &options, "a", "127.0.0.1:0");
-    options.data_dir = "data";
-    enter("full");
+    world_options(w, 0, options, "a", "127.0.0.1:0");
+    options->data_dir = "data";
 
     struct rlimit limit;
     assert_int_equal(getrlimit(RLIMIT_FSIZE, &limit), 0);
     signal(SIGXFSZ, SIG_IGN);
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){0, limit.rlim_max}), 0);
-    struct told *a = world_start(w, 0, &options);
+    struct told *a = world_start(w, 0, options);
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &limit), 0);
+    return a;
+}
+
+static void a_store_that_began_without_room_follows_its_renamed_directory(void **state)
+{
+    struct world *w = *state;
+    struct hearsay_uv_options options;
+    enter("before");
+    struct told *a = start_without_room(w, &options);
+    assert_int_equal(rename("../before", "../after"), 0);
+
+    assert_int_equal(hearsay_uv_put(a->uv, hearsay_string("key"), hearsay_string("value"), 0, 1, NULL), HEARSAY_OK);
+    hearsay_uv_flush(a->uv);
+    world_until(w, a->events[HEARSAY_PUT_DONE] == 1);
+    assert_true(hearsay_get(hearsay_uv_node(a->uv), hearsay_string("key"), &(struct hearsay_entry){0}));
+}
+
+static void a_store_that_began_without_room_is_opened_in_its_place(void **state)
+{
+    struct world *w = *state;
+    struct hearsay_uv_options options;
+    enter("full");
+    struct told *a = start_without_room(w, &options);
     enter("roomy");
 
     assert_int_equal(hearsay_uv_put(a->uv, hearsay_string("key"), hearsay_string("value"), 0, 1, NULL), HEARSAY_OK);
@@ -186,6 +206,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(events_come_once_after_a_change_of_directory, world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(an_item_is_taken_from_the_directory_of_the_call, world_setup, world_teardown),
+        cmocka_unit_test_setup_teardown(a_store_that_began_without_room_follows_its_renamed_directory, world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(a_store_that_began_without_room_is_opened_in_its_place, world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(a_journal_that_cannot_be_written_is_a_problem_until_it_can, world_setup, regain_privileges),
     };
