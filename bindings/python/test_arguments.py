@@ -248,9 +248,9 @@ class Arguments(unittest.TestCase):
 
     def test_a_number_as_a_key_keeps_its_owners(self) -> None:
         node, names = self.start(1), list("abcdefgh")
-        odd_keys: list[tuple[Any, bytes]] = [(42, bytes(42)), ((1, 2), b"\1\2")]
-        for key, data in odd_keys:
-            with self.warning(r"switch all members to str\(key\)"):
+        odd_keys: list[tuple[Any, bytes, str]] = [(42, bytes(42), "switch all members to str"), ((1, 2), b"\1\2", "keeps its owners")]
+        for key, data, advice in odd_keys:
+            with self.warning(advice):
                 self.assertEqual(hearsay.owners(key, 8, among=names), hearsay.owners(data, 8, among=names))
 
         with self.warning("that many zero bytes"):
