@@ -841,12 +841,15 @@ STORY(a_large_value_is_confirmed_although_receipts_get_lost)
     static uint8_t large[20000];
     start_with(c, 2, with_store);
     settle(c, 1, 2);
-    lose(c, 0.2);
-    for (unsigned i = 0; i < 20; i++) {
-        (void)put_ttl(c, n1, "large", (struct hearsay_bytes){large, sizeof large}, 0, 2);
-        advance(c, seconds(5)); /* failures are reported after 10 s */
-        expect(c, times_told(c, n1, HEARSAY_PUT_DONE, nobody) == i + 1, "write %u is confirmed", i);
-    }
+    network_bar(host_of(c, n2), host_of(c, n1), BARRIER_NO_UDP);
+    (void)put_ttl(c, n1, "large", (struct hearsay_bytes){large, sizeof large}, 0, 2);
+    advance(c, seconds(1));
+    expect(c, has(c, n2, "large", NULL), "n2 has fetched the value");
+    expect(c, times_told(c, n1, HEARSAY_PUT_DONE, nobody) == 0, "and its receipt is lost");
+
+    network_unbar(host_of(c, n2), host_of(c, n1), BARRIER_NO_UDP);
+    advance(c, seconds(5)); /* failures are reported after 10 s */
+    expect(c, times_told(c, n1, HEARSAY_PUT_DONE, nobody) == 1, "a repeated offer brings another receipt");
 }
 
 /* The cut is fresh, or older than the cluster, so that n1 never learns that n2 holds the store. */
