@@ -36,7 +36,7 @@ static int prepare(void **state)
     return 0;
 }
 
-static int stop(void **state)
+static int finish(void **state)
 {
     (void)state;
     return neighbours_stop(&n) ? 0 : -1;
@@ -263,7 +263,7 @@ static void a_closed_set_makes_room_for_another(void **state)
     GIVES(hearsay_set_open(AT, &options, &set), HEARSAY_OK);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, prepare, stop)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, prepare, finish)
 
 int main(void)
 {
