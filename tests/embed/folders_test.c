@@ -49,7 +49,7 @@ static struct told *start_with_journal(struct world *w)
     return world_start(w, 0, &options);
 }
 
-static void stop(struct told *told)
+static void end_node(struct told *told)
 {
     world_stop(told);
     world_until(told->world, told->uv == NULL);
@@ -82,7 +82,7 @@ static void events_come_once_after_a_change_of_directory(void **state)
     world_until(w, a->contacted == 1 && b->events[HEARSAY_MEMBER_JOIN] == 2);
     send_event(b, "handled");
     world_until(w, a->events[HEARSAY_USER_EVENT] == 1);
-    stop(a);
+    end_node(a);
     assert_int_equal(rmdir("events"), 0); /* so it has stayed empty */
 
     send_event(b, "missed");
@@ -153,7 +153,7 @@ static void a_store_that_began_without_room_is_opened_in_its_place(void **state)
     assert_int_equal(hearsay_uv_put(a->uv, hearsay_string("key"), hearsay_string("value"), 0, 1, NULL), HEARSAY_OK);
     hearsay_uv_flush(a->uv);
     world_until(w, a->events[HEARSAY_PUT_DONE] == 1);
-    stop(a);
+    end_node(a);
     assert_false(exists("data"));
 
     enter("full");
