@@ -30,6 +30,7 @@
 #define PROBLEMS_SHOWN 4
 #define SENTENCE_LINES_MAX 3
 #define ONCE_TRIES 15
+#define ONCE_MEMBERS_PER_TRY 200 /* one more try for so many, whose answers need several rounds of reminders */
 #define ONCE_EVERY_MS 100
 #define LINE_MAX_BYTES 4096
 
@@ -466,7 +467,7 @@ static bool refresh(struct top *t)
 /* A single look waits a moment for what the others say. */
 static bool refresh_once(struct top *t)
 {
-    for (int i = 0; i < ONCE_TRIES; i++) {
+    for (size_t i = 0; i < ONCE_TRIES + t->now.count / ONCE_MEMBERS_PER_TRY; i++) {
         if (!refresh(t)) {
             return false;
         }
