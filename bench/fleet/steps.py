@@ -30,7 +30,8 @@ def check(cluster: Rehearsed, command: str, count_heard: Callable[[str], int], l
     row("    dropped by full sockets", "datagrams", cluster.dropped_datagrams() - dropped)
     check_turns(cluster)
 
-    lacking = cluster.count_healthy() - (count_heard(done.stdout + done.stderr) if done.stdout else 0)
+    heard = count_heard(done.stdout + done.stderr) if done.stdout else 0
+    lacking = abs(cluster.count_healthy() - heard)  # a surplus shows that the answers are old
     row("    healthy members that it misses", "", lacking, limit=0)
     if lacking > 0:
         print(done.stderr[-1000:], end="", file=sys.stderr)
