@@ -161,11 +161,10 @@ static void a_store_that_began_without_room_is_opened_in_its_place(void **state)
     assert_true(hearsay_get(hearsay_uv_node(a->uv), hearsay_string("key"), &(struct hearsay_entry){0}));
 }
 
-/* Root may write everywhere, so it becomes another user. That user may not search the top folder. */
+/* Root may write everywhere, so it becomes another user, who may not search the top folder. Without capabilities it can do neither. */
 static void drop_privileges(void)
 {
-    if (getuid() == 0) {
-        assert_int_equal(chown("events", NOBODY, NOBODY), 0);
+    if (getuid() == 0 && chown("events", NOBODY, NOBODY) == 0) {
         assert_int_equal(seteuid(NOBODY), 0);
     }
 }
