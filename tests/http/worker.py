@@ -32,14 +32,15 @@ def jobs_stay_away_from_an_agent_that_cannot_name_owners(stage):
     meet(a)
     for number in range(3):
         call(a, "PUT", f"/v1/kv/large{number}", os.urandom(1000000))
-    first = Worker(a)
-    within("the first worker has all jobs", lambda: share(JOBS, first))
 
     drop(f"ip daddr {NET}.2 ip length > 8000")  # gossip passes, but the copy of the store does not
     b = start(stage, 2)
     within("the second agent has joined", lambda: len(b.get("/v1/members")) == 2)
     second = Worker(b)
     within("its worker has asked in vain", lambda: "/v1/owners/" in second.log.read_text())
+
+    first = Worker(a)  # only now, since an agent that has just started is unready while it compares its store with a newcomer's
+    within("the first worker has all jobs", lambda: share(JOBS, first))
     throughout(4, "the first worker keeps all jobs", lambda: share(JOBS, first), pause_s=0.2)
     assert exchange(b, "GET", "/v1/owners/backup?service=worker")[0] == 503
 
