@@ -43,6 +43,7 @@ struct machine {
     unsigned team, origin; /* the deployment whose settings it has, and the one whose data */
     bool is_diskless;
     bool has_missed_merge; /* its folder was out of use while two groups merged */
+    bool is_lookalike;     /* its folder has got the seeds of the other deployment, and may keep them after it moves back */
     bool is_legacy;        /* it runs a program without cluster ids and store, which leaves the folder alone */
     struct folder folder;
     uint32_t disk;                     /* counts the folders that it has lost */

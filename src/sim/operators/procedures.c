@@ -305,6 +305,7 @@ static void restore_elsewhere(struct operation *op)
 
 static void make_lookalike(struct operation *op, struct machine *m)
 {
+    m->is_lookalike = true;
     m->folder.label = op->settings->label;
     m->folder.seeds = (struct seed_file){.exists = true, .count = op->settings->seed_count};
     for (uint32_t i = 0; i < op->settings->seed_count; i++) {
@@ -330,7 +331,7 @@ static void move_hosts(struct operation *op)
             cluster_crash(m->seat, false);
             m->team = op->machines[0]->team;
         }
-        if (keeps_data(m) && one_in(op, 8)) {
+        if (keeps_data(m) && (one_in(op, 8) || m->is_lookalike)) {
             make_lookalike(op, m);
         }
     }
