@@ -60,13 +60,8 @@ void paper_row(struct paper *paper, const struct paper_row *row)
     } else {
         fprintf(paper->out, " %10.2g", row->sd / sqrt(row->trials));
     }
-    bool is_near = agrees(row, row->published, PUBLISHED_TRIALS), has_judge = row->exact != NULL || row->theory > 0;
-    if (row->is_unsure && !has_judge) {
-        fprintf(paper->out, "  %s, not counted\n", is_near ? "near" : "far");
-        return;
-    }
-    double off = has_judge && row->exact == NULL ? fabs(row->ours - row->theory) - 4 * row->sd / sqrt(row->trials) : 0;
-    verdict(paper, (is_near || row->is_unsure) && agrees(row, row->exact, 0) && off <= FORMULA_SLACK);
+    double off = row->theory > 0 && row->exact == NULL ? fabs(row->ours - row->theory) - 4 * row->sd / sqrt(row->trials) : 0;
+    verdict(paper, agrees(row, row->published, PUBLISHED_TRIALS) && agrees(row, row->exact, 0) && off <= FORMULA_SLACK);
 }
 
 /* P(X <= count) for the binomial distribution. */
@@ -83,7 +78,7 @@ void paper_rate(struct paper *paper, const char *what, double exact, uint32_t co
 {
     double ours = (double)count / trials;
     fprintf(paper->out, "  %-46s %10s %10.5g %12.5g %10.2g", what, "", exact, ours, sqrt(exact * (1 - exact) / trials));
-    bool is_low = at_most(count, trials, exact) < 0.0005, is_high = count > 0 && 1 - at_most(count - 1, trials, exact) < 0.0005;
+    bool is_low = at_most(count, trials, exact)<0.0005, is_high = count> 0 && 1 - at_most(count - 1, trials, exact) < 0.0005;
     verdict(paper, !is_low && !is_high);
 }
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Rumour mongering: Tables 1 to 3 of A. Demers et al., Epidemic Algorithms for Replicated Database Maintenance, 1987, with 1,000 sites.
- * Exact values of Table 2 are calculated, those of Table 1 are printed ones of the exact model. t_last of Tables 2 and 3 is quoted from
- * memory and not counted; t_ave comes out of no reading of the text and is left out.
+ * Exact values of Table 2 are calculated, those of Table 1 are printed ones of the exact model. Tables 1 and 2 are as in the Xerox
+ * report CSL-89-1. t_last of Table 3 was not checked against it, and t_ave comes out of no reading of the text, so both are left out.
  */
 #include "sim/paper/paper.h"
 #include "sim/paper/paper_chain.h"
@@ -27,9 +27,9 @@ static const struct demers_row table_2[] = {
     {"0.021", "3.9", "32", NULL, NULL, NULL}, {"0.008", "4.9", "32", NULL, NULL, NULL},
 };
 static const struct demers_row table_3[] = {
-    {"3.1e-2", "2.7", "17.63", NULL, NULL, NULL},
-    {"5.8e-4", "4.5", "15.39", NULL, NULL, NULL},
-    {"4.0e-6", "6.1", "14.00", NULL, NULL, NULL},
+    {"3.1e-2", "2.7", NULL, NULL, NULL, NULL},
+    {"5.8e-4", "4.5", NULL, NULL, NULL, NULL},
+    {"4.0e-6", "6.1", NULL, NULL, NULL, NULL},
 };
 
 /* The cycle in which the last one hears, blind with a coin of 1/1: a chain of calls, one per cycle, that ends with the first who knew. */
@@ -44,17 +44,12 @@ static double chain_of_strangers(void)
 }
 
 static void row_of(struct paper *paper, uint32_t k, const char *name, const char *published, const char *exact,
-                   const struct spread_statistic *s, bool is_unsure)
+                   const struct spread_statistic *s)
 {
     char what[64];
     snprintf(what, sizeof what, "k = %u: %s", k, name);
-    paper_row(paper, &(struct paper_row){.what = what,
-                                         .published = published,
-                                         .exact = exact,
-                                         .ours = s->mean,
-                                         .sd = s->sd,
-                                         .trials = paper->trials,
-                                         .is_unsure = is_unsure});
+    paper_row(paper, &(struct paper_row){
+                         .what = what, .published = published, .exact = exact, .ours = s->mean, .sd = s->sd, .trials = paper->trials});
 }
 
 static bool demers_rows(struct paper *paper, enum spread_mode mode, enum spread_stop stop, const struct demers_row *rows, uint32_t count)
@@ -79,10 +74,11 @@ static bool demers_rows(struct paper *paper, enum spread_mode mode, enum spread_
             row.exact_last = k == 1 ? last : NULL;
         }
         r.residue.sd = fmax(r.residue.sd, sqrt(atof(row.published_s) / SITES)); /* few events, perhaps none: Poisson's */
-        row_of(paper, k, "s, residue", row.published_s, row.exact_s, &r.residue, false);
-        row_of(paper, k, "m, copies per node", row.published_m, row.exact_m, &r.payloads, false);
-        row_of(paper, k, "t_last, cycles", row.published_last, row.exact_last, &r.rounds,
-               stop != SPREAD_STOP_FEEDBACK_COUNTER || mode == SPREAD_PULL);
+        row_of(paper, k, "s, residue", row.published_s, row.exact_s, &r.residue);
+        row_of(paper, k, "m, copies per node", row.published_m, row.exact_m, &r.payloads);
+        if (row.published_last != NULL) {
+            row_of(paper, k, "t_last, cycles", row.published_last, row.exact_last, &r.rounds);
+        }
     }
     return true;
 }
