@@ -20,8 +20,8 @@
 #define RUNS_MAX 256
 #define LOAD_NODES_MAX 100000 /* beyond, the busiest node is measured only beside a coordinator or for a plot */
 
-static const char *modes = "push-pull", *fanouts = "1", *nodes = "1000", *trials, *seed = "1", *loss = "0", *timing = "rounds", *limit = "0",
-                  *stop = "never", *rounds_max = "10000", *threads = "0", *format = "table", *plot;
+static const char *modes = "push-pull", *fanouts = "1", *nodes = "1000", *trials, *seed = "1", *loss = "0", *timing = "rounds",
+                  *limit = "0", *stop = "never", *rounds_max = "10000", *threads = "0", *format = "table", *plot;
 
 /* Cuts "a,b,c"; false after saying why. The parts live in copy. */
 static bool cut(const char *flag, const char *text, char copy[512], const char *parts[LIST_MAX], size_t *count)
@@ -102,7 +102,8 @@ static bool read_stop(struct spread_setting *setting, bool *is_memberlist)
         }
     }
     return command_misused("--stop %s: it must be never, age:K, feedback-counter:K, feedback-coin:K, blind-counter:K, blind-coin:K, "
-                           "transmits[:K]", stop);
+                           "transmits[:K]",
+                           stop);
 }
 
 static bool read_common(struct spread_setting *setting, bool *is_memberlist)
@@ -120,7 +121,8 @@ static bool read_common(struct spread_setting *setting, bool *is_memberlist)
         return command_misused("--format %s: it must be table, json or csv", format);
     }
     if (!value_number("seed", seed, 0, UINT64_MAX, &setting->seed) || !value_number("incoming-limit", limit, 0, UINT32_MAX, &incoming) ||
-        !value_number("rounds-max", rounds_max, 1, 1000000, &rounds) || (trials != NULL && !value_number("trials", trials, 1, 10000000, &count))) {
+        !value_number("rounds-max", rounds_max, 1, 1000000, &rounds) ||
+        (trials != NULL && !value_number("trials", trials, 1, 10000000, &count))) {
         return false;
     }
     setting->has_timers = strcmp(timing, "timers") == 0;
@@ -188,8 +190,8 @@ static void show_progress(void *context, uint32_t done)
     p->shown_at = now;
     double share = ((double)p->run + (double)done / p->trials) / (double)p->runs;
     int full = (int)(share * 40);
-    fprintf(stderr, "\r  [%.*s%*s] %3.0f %%  setting %zu of %zu", full, "########################################", 40 - full, "", 100 * share,
-            p->run + 1, p->runs);
+    fprintf(stderr, "\r  [%.*s%*s] %3.0f %%  setting %zu of %zu", full, "########################################", 40 - full, "",
+            100 * share, p->run + 1, p->runs);
     fflush(stderr);
 }
 
@@ -204,7 +206,8 @@ static bool simulate(struct spread_run *runs, size_t count)
     for (size_t i = 0; is_fine && i < count; i++) {
         progress.run = i;
         progress.trials = runs[i].setting.trials;
-        is_fine = spread_model_run(&runs[i].setting, (unsigned)thread_count, is_terminal ? show_progress : NULL, &progress, &runs[i].result);
+        is_fine =
+            spread_model_run(&runs[i].setting, (unsigned)thread_count, is_terminal ? show_progress : NULL, &progress, &runs[i].result);
         runs[i].has_theory = spread_theory_of(&runs[i].setting, &runs[i].theory);
     }
     if (is_terminal) {
@@ -274,8 +277,10 @@ const struct command command_sim_spread = {
     .name = "sim spread",
     .summary = "show how fast a rumour reaches all nodes, and what it costs",
     .usage = "sim spread [flags]",
-    .text = "  One of N nodes has a rumour. Shows after how many rounds, and with how many messages, all nodes know it: measured in many trials,\n"
-            "  beside the theory. Give lists of modes, fan-outs and sizes to compare them.\n\n"
+    .text = "  One of N nodes has a rumour. Shows after how many rounds, and with how many messages, all nodes know it: measured in many "
+            "trials,\n"
+            "  beside the theory. The rounds come from a model that runs no protocol code; sim cluster runs the real core. Give lists of\n"
+            "  modes, fan-outs and sizes to compare them.\n\n"
             "    hearsay sim spread --nodes 1000,10000 --mode push,pull,push-pull --fanout 1,3\n"
             "    # the reason for gossip: the busiest node\n"
             "    hearsay sim spread --nodes 1000 --mode push-pull,central,all-to-all\n"
