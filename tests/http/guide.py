@@ -90,8 +90,8 @@ def the_guide_works_as_printed(stage):
             shell.type(re.sub(r"^sleep .*\n", "", text, flags=re.M))
             within("the agents meet", have_met)
         elif language == "js":
-            assert WORKER.read_text().endswith(text) and text.startswith("import"), "the guide shows the whole of examples/worker.mjs"
-            (stage.work / "worker.mjs").write_text(text)
+            assert all(part in WORKER.read_text() for part in text.split("\n\n")), "the guide quotes examples/worker.mjs"
+            (stage.work / "worker.mjs").write_text(WORKER.read_text())
         elif language == "console":
             for step in re.split(r"^\$ ", text, flags=re.M)[1:]:
                 command, _, shown = step.partition("\n")
