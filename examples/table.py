@@ -14,7 +14,6 @@ import signal
 import sqlite3
 import sys
 import threading
-import time
 from collections.abc import Iterable, Sequence
 
 import hearsay
@@ -80,19 +79,11 @@ class Items(hearsay.Table):
         return self.commit("DELETE FROM items WHERE value IS NULL AND moment <= ?", [(moment,)])
 
 
-def join(node: hearsay.Node, peers: Sequence[str]) -> None:
-    while peers and len(node.members()) == 1:
-        with contextlib.suppress(hearsay.Error):
-            node.join(*peers)
-        time.sleep(1)
-
-
 def main(name: str, address: str, *peers: str) -> None:
     items = Items(f"{name}.db")
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    with hearsay.Node(name, bind=address) as node, contextlib.suppress(KeyboardInterrupt):
+    with hearsay.Node(name, bind=address, seeds=peers) as node, contextlib.suppress(KeyboardInterrupt):
         replica = hearsay.ReplicatedSet(node, "items", items, last=2**63 - 1, replicas=3)
-        threading.Thread(target=join, args=(node, peers), daemon=True).start()
         rest = b""
         while more := os.read(0, 1000000):  # lines that arrive together share a transaction
             *lines, rest = (rest + more).split(b"\n")
