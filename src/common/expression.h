@@ -14,9 +14,21 @@ struct expression;
 
 /* NULL: no expression, or one that would need too much. */
 struct expression *expression_create(struct hearsay_bytes text);
+/* The same between ^ and $, as Serf filters members. So "a|b" begins with a, or ends with b. */
+struct expression *expression_create_anchored(struct hearsay_bytes text);
 void expression_destroy(struct expression *e);
 /* Is there a match anywhere in text? */
 bool expression_matches(const struct expression *e, struct hearsay_bytes text);
+
+/* True if 0.11.0 and earlier would take over four million steps to compile it, as for "(((){1000}){1000}){1000}". Do not send it. */
+bool expression_hangs_older_members(struct hearsay_bytes text);
+#define EXPRESSION_HANGS "repeats an empty group so often that it would hang members of 0.11.0 and earlier; remove that repeat"
+
+/* The work of expression_match, which tests hold to a budget. */
+struct expression_steps {
+    uint64_t compiling, matching;
+};
+struct expression_steps expression_count_steps(struct hearsay_bytes expression, struct hearsay_bytes text);
 
 /* The matcher of struct hearsay_options: compiled, asked, forgotten. */
 bool expression_match(void *context, struct hearsay_bytes expression, struct hearsay_bytes text);

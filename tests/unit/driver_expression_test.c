@@ -89,9 +89,71 @@ static void nothing_takes_long(void **state)
     assert_true((double)(clock() - began) / CLOCKS_PER_SEC < 2);
 }
 
+static void repeats_are_compiled_once(void **state)
+{
+    (void)state;
+    static const char *const nested[] = {"((((){1000}){1000}){1000}){1000}", "(((b{0}){1000}){1000,}){1000}", "((((?i)){1000}){1000}a){900}"};
+    for (size_t i = 0; i < sizeof nested / sizeof nested[0]; i++) {
+        assert_in_range(expression_count_steps(bytes_of_text(nested[i]), bytes_of_text("")).compiling, 1, 10000);
+    }
+
+    check("^((((){1000}){1000}){1000}){1000}a$", "a", true);
+    check("^((a|b+)c?){3}$", "abbcac", true);
+    check("^((a|b+)c?){3}$", "acac", false);
+    check("^((ab*){2}c){1,2}$", "abbacaabc", true);
+    check("^((ab*){2}c){1,2}$", "aacaacaac", false);
+}
+
+static void a_class_costs_no_more_for_repeating_itself(void **state)
+{
+    (void)state;
+    char expression[1024] = "(?i)[";
+    for (size_t at = strlen(expression); at < 400; at += 2) {
+        memcpy(expression + at, "\\w", 2);
+    }
+    memcpy(expression + strlen(expression), "]", 2);
+
+    assert_in_range(expression_count_steps(bytes_of_text(expression), bytes_of_text("-")).matching, 1, 20);
+    check(expression, "-_", true);
+    check("^[x-zB-bC-D0]+$", "0Cay", true);
+    check("[x-zB-bC-D0]", "1Acw", false);
+}
+
+static void what_would_hang_older_members_is_known(void **state)
+{
+    (void)state;
+    assert_false(expression_hangs_older_members(bytes_of_text("(((){1000}){1000}){3}")));
+    assert_true(expression_hangs_older_members(bytes_of_text("(((){1000}){1000}){4}")));
+    assert_true(expression_hangs_older_members(bytes_of_text("((((((((){1000}){1000}){1000}){1000}){1000}){1000}){1000}){1000}")));
+    assert_true(expression_hangs_older_members(bytes_of_text("(((){1000}){1000}){9}(a{1000}){9}")));
+
+    /* They give up on these at once, and Serf's agents know the last two. */
+    assert_false(expression_hangs_older_members(bytes_of_text("(((a{1000}){1000}){1000}){1000}")));
+    assert_false(expression_hangs_older_members(bytes_of_text("a{1000}b{1000}c{1000}d{1000}e{1000}")));
+    assert_false(expression_hangs_older_members(bytes_of_text("\\pL+")));
+}
+
+static void anchors_do_not_count_towards_the_length(void **state)
+{
+    (void)state;
+    uint8_t text[4097];
+    memset(text, 'a', sizeof text);
+    text[0] = '[';
+    text[4095] = ']';
+
+    struct expression *e = expression_create_anchored((struct hearsay_bytes){text, 4096});
+    assert_true(e != NULL && expression_matches(e, bytes_of_text("a")) && !expression_matches(e, bytes_of_text("aa")));
+    expression_destroy(e);
+    assert_null(expression_create_anchored((struct hearsay_bytes){text, 4097}));
+    assert_null(expression_create((struct hearsay_bytes){text, 4097}));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(what_matches), cmocka_unit_test(what_does_not_match), cmocka_unit_test(what_is_refused),
-                                       cmocka_unit_test(nothing_takes_long)};
+                                       cmocka_unit_test(nothing_takes_long), cmocka_unit_test(repeats_are_compiled_once),
+                                       cmocka_unit_test(a_class_costs_no_more_for_repeating_itself),
+                                       cmocka_unit_test(what_would_hang_older_members_is_known),
+                                       cmocka_unit_test(anchors_do_not_count_towards_the_length)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

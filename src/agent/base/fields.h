@@ -7,7 +7,6 @@
 
 #include "agent/base/listing.h"
 #include "agent/base/lists.h"
-#include "common/expression.h"
 #include "common/rpc/json.h"
 #include "core/wire/msgpack.h"
 
@@ -30,8 +29,6 @@ static inline struct field field_payload(const char *name, struct hearsay_bytes 
 bool fields_read_words(struct reader r, struct words *words, size_t most);
 bool fields_read_tags(struct reader r, struct taglist *tags, size_t most);
 
-/* A regular expression by which a client filters members. NULL if it is refused, as expression.h says. */
-struct expression *fields_pattern(struct hearsay_bytes text);
 
 /* Appends a map. */
 void fields_put(struct text *out, const struct field *fields);
