@@ -103,8 +103,8 @@ void ops_ask_keys(enum hearsay_key_wish wish, struct hearsay_bytes base64, struc
     log_put(LOG_INFO, "agent: Initiating %s", words[wish]);
     hearsay_err err = HEARSAY_OK;
     if (size >= 0) {
-        key.size = (uint8_t)size;
-        memcpy(key.bytes, bytes, size > 32 ? 32 : (size_t)size);
+        key.size = (size_t)size <= sizeof key.bytes ? (uint8_t)size : 0; /* the node refuses an empty key */
+        memcpy(key.bytes, bytes, key.size);
         /* One relay: nobody asks again, and the detector may not know yet that a path is cut. */
         err = hearsay_uv_query_keys(op->agent->uv, wish, &key, 1, &round->query.ticket);
     }
