@@ -61,6 +61,9 @@ try put hearsay kv p
 try --nodes hearsay sim spread --no
 try --retry-join hearsay agent --retry
 try /bin hearsay agent --config-file /bi
+touch "$1 with spaces"
+try "$1 with spaces" hearsay send "$1 w"
+[ ${#COMPREPLY[@]} = 1 ] || { echo "bash: a file name falls apart into ${#COMPREPLY[@]} words" && exit 1; }
 END_OF_TRY
 bash "$work/try" "$work/bash" || status=1
 exit $status

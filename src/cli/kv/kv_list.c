@@ -4,6 +4,7 @@
  */
 #include "cli/kv/lines.h"
 
+#include "cli/base/closed_streams.h"
 #include "cli/base/columns.h"
 #include "cli/base/plain.h"
 #include "common/rpc/fields.h"
@@ -253,7 +254,7 @@ static int run_export(int count, char **arguments)
     struct exporting all = {.out = stdout, .name = "the output"};
     struct listing l = {.visit = export_one, .context = &all, .has_values = true,
                         .is_terminal = isatty(STDERR_FILENO) != 0 && isatty(STDOUT_FILENO) == 0};
-    return list(&l, count, arguments);
+    return closed_streams_require_output() ? list(&l, count, arguments) : EXIT_FAILED;
 }
 
 static const struct flag list_flags[] = {

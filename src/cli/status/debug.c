@@ -8,6 +8,7 @@
  */
 #include "agent/base/lists.h"
 #include "cli/base/client.h"
+#include "cli/base/closed_streams.h"
 #include "cli/clock.h"
 #include "cli/base/command.h"
 #include "cli/members/roster.h"
@@ -413,6 +414,9 @@ static int run(int count, char **arguments)
     choose_path(dated, sizeof dated);
     const char *path = count > 0 ? arguments[0] : dated;
     bool is_file = strcmp(path, "-") != 0;
+    if (!is_file && !closed_streams_require_output()) {
+        return EXIT_FAILED;
+    }
 
     int fd = is_file ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : dup(STDOUT_FILENO);
     if (fd < 0) {

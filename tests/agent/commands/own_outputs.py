@@ -1,14 +1,17 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# Commands get the name of one of their own outputs. A private link stands in for /dev/stdout. own_outputs.py PROGRAM [TEST…]
+# Commands get the name of one of their own streams, or find it closed. A private link stands in for /dev/stdout.
+# own_outputs.py PROGRAM [TEST…]
 import fcntl
 import os
 import socket
 import sys
+import tarfile
 from pathlib import Path
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
+from clients import rpc
 from stage import NET, PATIENCE_S, Agent, Stage, call, play, within
 
 
@@ -95,6 +98,41 @@ def the_simulator_continues_a_file(stage: Stage) -> None:
     assert "</svg>" in in_a_script(stage, 1, "sim", "cluster", "--nodes", "3", "--html", link)
 
 
+def with_closed(closing: str, *words: object) -> int:
+    return call(["sh", "-c", f'exec "$@" {closing}', "sh", sys.argv[1], *words], env={**os.environ, "HEARSAY_RPC_ADDR": f"{NET}.1"}).returncode
+
+
+def a_closed_output_leaves_the_exit_code(stage: Stage) -> None:
+    a, value = Agent(stage, "a", 1).start(), stage.work / "value"
+    value.write_bytes(rpc("kv-put", Key="smuggled", Value="x"))
+    for closing in ">&-", "<&- >&- 2>&-":
+        assert with_closed(closing, "kv", "put", "--file", value, "request") == 0
+        assert [with_closed(closing, "kv", "get", key) for key in ("request", "smuggled")] == [0, 1]
+        assert with_closed(closing, "members") == with_closed(closing, "kv", "backup", stage.work / "backup") == 0
+    assert a.run("kv export").count('"key"') == 1
+
+    assert with_closed("2>&-", "debug", stage.work / "debug.tgz") == 0
+    with tarfile.open(stage.work / "debug.tgz") as archive:
+        assert archive.getnames()
+
+
+def data_for_a_closed_output_is_an_error(stage: Stage) -> None:
+    Agent(stage, "a", 1).start()
+    for words in ["kv", "export"], ["kv", "backup", "-"], ["kv", "backup", link_to(stage, 1)], ["debug", "-"], ["keygen"]:
+        assert with_closed(">&-", *words) == with_closed("<&- >&- 2>&-", *words) == 1, words
+    assert with_closed("2>&-", "kv", "backup", link_to(stage, 2)) == 1
+
+
+def a_closed_input_is_not_empty(stage: Stage) -> None:
+    a, link = Agent(stage, "a", 1, "--items-dir", str(stage.work / "items")).start(), link_to(stage, 0)
+    a.run("kv put", "key", "value")
+    for words in (["kv", "put", "key", "-"], ["kv", "put", "--file", link, "key"], ["kv", "import", "-"], ["kv", "import", link],
+                  ["send", "--name", "file", "-"], ["send", link], ["decode", "-"], ["validate", link]):
+        assert with_closed("<&-", *words) == 1, words
+    assert a.run("kv get", "key") == "value" and not list((stage.work / "items").glob("[!.]*"))
+
+
 play([a_backup_continues_a_file, a_backup_goes_into_a_socket, a_backup_waits_for_the_reader_of_a_non_blocking_pipe,
       the_event_log_keeps_what_its_file_has, the_event_log_goes_into_a_socket, the_event_log_stays_out_of_the_agents_own_descriptors,
-      the_simulator_continues_a_file, the_caller_reads_its_temporary_file_back])
+      the_simulator_continues_a_file, the_caller_reads_its_temporary_file_back, a_closed_output_leaves_the_exit_code,
+      data_for_a_closed_output_is_an_error, a_closed_input_is_not_empty])
