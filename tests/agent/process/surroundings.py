@@ -4,12 +4,14 @@
 # The agent on hosts as they are: closed streams, names with two addresses, a packaged service, few rights. surroundings.py PROGRAM [TEST…]
 import os
 import shutil
+import socket
 import subprocess
 import sys
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
+from clients import pack, read_until
 from own_host import enter, hearsay, mount
-from stage import Agent, Stage, play_side_by_side, within
+from stage import NET, PATIENCE_S, Agent, Stage, play_side_by_side, within
 
 
 def spawn(stage: Stage, *command: object) -> subprocess.Popen:
@@ -93,7 +95,29 @@ def discovery_without_answers_names_the_firewall_rule(stage: Stage) -> None:
     within("the log has the rule", lambda: "must let in UDP to and from port 5353" in a.log.read_text())
 
 
+def a_listener_of_another_user_gets_no_token(stage: Stage) -> None:
+    token = stage.work / "token"
+    token.touch(0o600)
+    token.write_text("s3cret")
+    variables = {"HEARSAY_SELF_RPC_ADDR": f"{NET}.1:7373", "HEARSAY_SELF_TOKEN_FILE": str(token)}
+
+    for user, interface, gets_token in (0, b"lo", True), (1500, b"", False), (1500, b"lo", False):
+        with socket.create_server((f"{NET}.1", 7373)) as listener:
+            listener.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, interface)
+            listener.settimeout(PATIENCE_S)
+            stage.spawn("members", [sys.argv[1], "members", "--rpc-addr", f"{NET}.1"], variables)
+            os.seteuid(user)  # a connection belongs to the user who accepts it
+            client = listener.accept()[0]
+            os.seteuid(0)
+
+        with client:
+            client.sendall(pack(Error="", Seq=1) + pack(Error="refused", Seq=2))
+            client.shutdown(socket.SHUT_WR)
+            assert (b"s3cret" in read_until(client, b"")) == gets_token, (user, interface)
+
+
 enter()
 play_side_by_side([handlers_run_with_closed_standard_streams, a_host_name_for_rpc_serves_ipv4_clients_too,
                    commands_point_to_the_service_where_there_is_one, port_53_names_its_capability,
-                   a_limit_of_few_processes_still_lets_it_store, discovery_without_answers_names_the_firewall_rule])
+                   a_limit_of_few_processes_still_lets_it_store, discovery_without_answers_names_the_firewall_rule,
+                   a_listener_of_another_user_gets_no_token])
