@@ -16,7 +16,7 @@ check_tour() {
     shows '^n[2-5] +[0-9.]+ m?s +[1-9] ' 4
     shows '^ +10000 +2[2-5]\.[0-9] +1[6-8]\.[0-9] +1[12]\.[0-9]$'
     shows '[0-9] s  n[1-4] suspects n5'
-    shows '[0-9] s  n[1-4] declares n5 failed'
+    shows ' [0-9]{1,3}\.[0-9] s  n[1-4] declares n5 failed'
     shows 'n5  999 keys'
     shows ' 1 entry differed, 1 moved, [0-9]{3} bytes'
     shows "1000 keys  root $(awk '/n5  1000 keys/ { print $NF }' "$work/tour.log")\$" 3
@@ -100,4 +100,5 @@ trap 'exit 1' INT TERM HUP
 
 for topic in $topics; do
     "check_$topic" || fail "the demo $topic has no check"
+    ! grep ' Killed  ' "$work/$topic.log" || fail "the demo $topic shows messages of the shell"
 done
