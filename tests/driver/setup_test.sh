@@ -3,7 +3,7 @@
 #
 # What ./dev setup installs starts no daemons: setup_test.sh INSTALL. In a container with a systemd and a package archive of its own, packages with a
 # daemon are installed; as Debian does it, as packaging/install.sh does it, where that fails, and where the machine has a policy of its own.
-# Skips itself where no container can be booted or there is no apt-get.
+# It removes no package, and leaves the user's own server alone. Skips itself where no container can be booted or there is no apt-get.
 . "$(dirname "$0")/container.sh"
 install=$1
 
@@ -12,10 +12,11 @@ container_open
 
 # An archive of packages as debhelper makes them, each with a daemon that does nothing.
 mkdir "$root/archive"
-offer() { # NAME
+offer() { # NAME [FIELD]
     folder=$work/$1
     mkdir -p "$folder/DEBIAN" "$folder/lib/systemd/system"
     printf 'Package: %s\nVersion: 99:1\nArchitecture: all\nMaintainer: nobody <nobody@hearsay.invalid>\nDescription: sleeps\n' "$1" >"$folder/DEBIAN/control"
+    [ -z "${2:-}" ] || echo "$2" >>"$folder/DEBIAN/control"
     printf '[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n' >"$folder/lib/systemd/system/$1.service"
     cat >"$folder/DEBIAN/postinst" <<SCRIPT
 #!/bin/sh
@@ -35,13 +36,16 @@ SCRIPT
     echo "SHA256: $(sha256sum "$root/archive/$1.deb" | cut -d ' ' -f 1)"
     echo
 }
-{ offer somebody && offer haproxy && offer serf; } >"$root/archive/Packages"
+{
+    for name in somebody haproxy serf prometheus harmless; do offer $name; done
+    offer rival 'Conflicts: somebody'
+} >"$root/archive/Packages"
 rm -f "$root/usr/sbin/policy-rc.d"
 rm -rf "$root/etc/apt/sources.list.d" "$root/var/lib/apt/lists"/* "$root/var/lib/man-db/auto-update" # the last two only cost time
 echo 'deb [trusted=yes] file:/archive ./' >"$root/etc/apt/sources.list"
 cp "$install" "$root/install.sh"
 container_boot
-inside dpkg --force-depends --purge haproxy serf >/dev/null 2>&1 # if this system has them, that is the container's copy
+inside dpkg --force-depends --purge haproxy serf prometheus >/dev/null 2>&1 # if this system has them, that is the container's copy
 
 policy=$root/usr/sbin/policy-rc.d
 is() { # UNIT ACTIVE ENABLED
@@ -65,6 +69,21 @@ quietly /install.sh haproxy no-such-package && fail 'a package that does not exi
 [ ! -e "$policy" ] || fail 'the policy is still there after a failure'
 quietly /install.sh --if-offered no-such-package haproxy || fail "a package that is not offered stops the others: $(cat "$work/out")"
 [ "$(grep 'does not offer' "$work/out" | cut -d ' ' -f 7)" = 'no-such-package;' ] || fail "what was left out is not named: $(cat "$work/out")"
+
+quietly /install.sh --if-offered rival harmless || fail "a conflict stops the others: $(cat "$work/out")"
+has_line "$work/out" 'rival conflicts' || fail 'the conflict is not named'
+is somebody active enabled
+inside dpkg -s harmless >/dev/null || fail 'a conflict keeps another package out'
+quietly /install.sh rival && fail 'a required package is left out without a failure'
+is somebody active enabled
+
+cp "$work/prometheus/lib/systemd/system/prometheus.service" "$root/etc/systemd/system" # as if from a tar file
+inside sh -c 'systemctl daemon-reload && systemctl start prometheus'
+quietly /install.sh prometheus || fail "install.sh: $(cat "$work/out")"
+is prometheus active disabled
+inside systemctl --quiet enable prometheus
+quietly /install.sh prometheus || fail "install.sh: $(cat "$work/out")"
+is prometheus active enabled
 
 printf '#!/bin/sh\nexit 0\n' >"$policy" # somebody else's, which allows everything
 chmod 755 "$policy"
