@@ -22,7 +22,12 @@ awk -v is_confined=$is_confined '
     result != "SKIP" { failed++; printf "failed: ./dev test \"%s\"\n", name; next }
     {
         skipped++
-        printf "skipped: %s: %s\n", name, match($0, /skipped: [^\\]*/) ? substr($0, RSTART + 9, RLENGTH - 9) : "see meson-logs/testlog.txt"
+        reasons = ""
+        for (rest = $0; match(rest, /skipped: [^\\]*/); rest = substr(rest, RSTART + RLENGTH)) {
+            reason = "; " substr(rest, RSTART + 9, RLENGTH - 9)
+            if (!index(reasons, reason)) reasons = reasons reason
+        }
+        printf "skipped: %s: %s\n", name, reasons ? substr(reasons, 3) : "see meson-logs/testlog.txt"
     }
     END {
         if (skipped && is_confined) print "Namespaces, mounts and containers need root with all capabilities, as in `docker run --privileged`."

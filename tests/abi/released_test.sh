@@ -32,8 +32,8 @@ for headers in $releases today; do
 done
 
 command -v abidiff >/dev/null || {
-    echo 'the types are not compared: abidiff is missing (Debian package abigail-tools)'
-    exit 0
+    echo 'skipped: abidiff is not installed (abigail-tools), so the types are not compared'
+    exit 77
 }
 # The types of the last release include those of all earlier ones. Replace them only with those of a release that has passed this test:
 #   abidw --exported-interfaces-only --headers-dir include/hearsay --drop-private-types --no-corpus-path --no-comp-dir-path \

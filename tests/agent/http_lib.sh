@@ -3,10 +3,8 @@
 # For tests of HTTP: questions by curl, and bytes as they are. $net.1:7380 is the agent that is asked raw.
 
 need_http() { # PROGRAM
-    [ -e "$(dirname "$1")/src/agent/http/hearsay-http.so" ] || {
-        echo 'skipped: built without libmicrohttpd'
-        exit 77
-    }
+    [ -e "$(dirname "$1")/src/agent/http/hearsay-http.so" ] || skip 'built without libmicrohttpd'
+    need curl
 }
 
 # asks CODE PATTERN CURL-ARGUMENTS…

@@ -44,5 +44,7 @@ if command -v "${CXX:-c++}" >/dev/null 2>&1; then
         echo "#include <hearsay/${header##*/}>" | ${CXX:-c++} -fsyntax-only -Wall -Werror -I "$include" -x c++ - ||
             complain "$header is not C++"
     done
+elif [ $status = 0 ]; then
+    echo 'skipped: no C++ compiler is installed' && exit 77
 fi
 exit $status

@@ -74,7 +74,7 @@ tells doctor 0 '^3 of 3 members reported their view in [0-9.]+ s: they agree, an
 grep -q 'next: give it TLS' "$work/out" || fail "TLS is not recommended: $(cat "$work/out")"
 
 # what is too large for a packet goes by stream: while 3 refuses that, a silence does not arrive there, though all are well
-nft add rule ip broken in ip daddr "$net.3" tcp dport 9094 reject with tcp reset
+nft add rule ip broken arriving ip daddr "$net.3" tcp dport 9094 reject with tcp reset
 long=$(printf '%1400s' '' | tr ' ' x)
 act "a long silence is taken" silence 1 two "$long"
 within "told to 2 by stream" holds 2 2
@@ -100,7 +100,7 @@ finds version-clash "^problem +versions clash: h5 demands version 2 of the deleg
 not "$HEARSAY" join -rpc-addr="$net.5:7373" "$net.1:9094" >"$work/out" 2>&1 || fail "they join: $(cat "$work/out")"
 
 # behind TLS there is no gossip port to be seen
-if command -v openssl >/dev/null; then
+if has_tool openssl; then
     openssl req -x509 -newkey rsa:2048 -nodes -keyout "$work/tls.key" -out "$work/tls.pem" -days 2 -subj /CN=test >/dev/null 2>&1
     printf 'tls_server_config:\n  cert_file: %s\n  key_file: %s\ntls_client_config:\n  insecure_skip_verify: true\n' "$work/tls.pem" "$work/tls.key" >"$work/tls.yml"
     alertmanager 4 --cluster.tls-config="$work/tls.yml"

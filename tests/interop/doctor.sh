@@ -56,12 +56,12 @@ nft add rule ip broken out ip saddr 127.0.0.1 ip daddr "$net.3" udp dport 7946 d
 finds send-refused "^problem +this host's system refuses to send pings to h3: Operation not permitted" "$net.1"
 "$HEARSAY" inspect "$net.3" | grep -q "^this host's system refuses to send pings" || fail "inspect blames the network"
 nft flush chain ip broken out
-nft add rule ip broken in ip saddr 127.0.0.1 ip daddr "$net.3" tcp dport 7946 reject with tcp reset
+nft add rule ip broken arriving ip saddr 127.0.0.1 ip daddr "$net.3" tcp dport 7946 reject with tcp reset
 finds tcp-blocked '^problem +h3 answers over UDP, but not over TCP: TCP' "$net.1"
 mend
 is_well_after_one_refusal() { # as if the process started between the connection and the pings
     mend
-    nft add rule ip broken in ip saddr 127.0.0.1 ip daddr "$net.3" tcp dport 7946 tcp flags == syn numgen inc mod 1000 == 0 reject with tcp reset
+    nft add rule ip broken arriving ip saddr 127.0.0.1 ip daddr "$net.3" tcp dport 7946 tcp flags == syn numgen inc mod 1000 == 0 reject with tcp reset
     says 0 'they agree' "$net.1"
 }
 within "a start is no firewall" is_well_after_one_refusal

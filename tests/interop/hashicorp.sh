@@ -5,6 +5,7 @@
 # events, keys, crashes and leaves. Debian has neither; packaging/peers.sh installs them where it can.
 HEARSAY=$1
 . "$(dirname "$0")/../lib/stage.sh"
+need curl
 PATH=$PATH:$("$(dirname "$0")/../../packaging/peers.sh" where)/bin
 
 command -v consul >/dev/null && command -v nomad >/dev/null || {

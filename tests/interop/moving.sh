@@ -9,6 +9,7 @@ if [ -z "${HEARSAY_OWN_NET:-}" ]; then
     exec unshare -n env HEARSAY_OWN_NET=1 sh "$0" "$@"
 fi
 . "$(dirname "$0")/../lib/stage.sh"
+need ip
 
 ip link set lo up
 unshare -n sleep 3600 &

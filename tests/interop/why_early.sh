@@ -5,6 +5,8 @@
 AGENT="$1 agent"
 HEARSAY=$1
 . "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../agent/http_lib.sh"
+need_http "$1"
 
 why() { # NAME TEXT
     "$HEARSAY" why --rpc-addr "$net.1:7373" --timeout 1s "$1" >"$work/out" 2>&1 && grep -qF -- "$2" "$work/out"

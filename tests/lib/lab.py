@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from firewall import drop, mend
 from member_list import fetch_members
 from own_host import Namespace, enter
-from stage import PATIENCE_S, Member, Stage, chosen, perform, throughout, within
+from stage import PATIENCE_S, Member, Stage, chosen, exit_like, perform, throughout, within
 
 PROGRAM = os.path.abspath(sys.argv[1])
 
@@ -166,4 +166,4 @@ def play(quick, slow=()):
         child.start()
     for child in children:
         child.join()
-    sys.exit(any(child.exitcode for child in children))
+    exit_like([child.exitcode for child in children])

@@ -19,14 +19,17 @@ def enter(*tries: str, needs_root: bool = True) -> None:
     user, group = os.geteuid(), os.getegid()
     as_root = CLONE_NEWUSER if user != 0 and not needs_root else 0
     if ctypes.CDLL(None).unshare(CLONE_NEWNS | CLONE_NEWNET | as_root) != 0:
-        skip("no namespaces")
+        skip("may not create network and mount namespaces")
     try:
         for file, line in (("setgroups", "deny"), ("uid_map", f"0 {user} 1"), ("gid_map", f"0 {group} 1")) if as_root else ():
             Path("/proc/self", file).write_text(line)
         for command in tries:
             subprocess.run(["unshare", "-n", "sh", "-c", command], capture_output=True, check=True)
         subprocess.run("mount --make-rprivate / && ip link set lo up", shell=True, capture_output=True, check=True)
-    except (OSError, subprocess.CalledProcessError) as error:
+    except subprocess.CalledProcessError as error:
+        command = error.cmd if isinstance(error.cmd, str) else error.cmd[-1]
+        skip(f"'{command}' fails here: {error.stderr.decode().strip()}")
+    except OSError as error:
         skip(str(error))
 
 

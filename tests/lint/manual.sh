@@ -20,6 +20,9 @@ if command -v scdoc >/dev/null && command -v mandoc >/dev/null; then
         mandoc -T ascii "$work" | grep -q "hearsay-$command - [a-z]" || complain "the page of $command does not say what it is"
     done
     rm "$work"
+else
+    echo 'skipped: scdoc or mandoc is not installed'
+    status=77
 fi
 commands=$("$program" --help | sed -n 's/^  \([a-z-]\{2,\}\)  .*/\1/p')
 [ "$(echo "$commands" | wc -l)" -ge 13 ] || complain 'the commands could not be read'

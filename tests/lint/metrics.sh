@@ -8,6 +8,8 @@ program=$(realpath "$1") page=$(realpath "$2") mode=${3:-}
 AGENT="$program agent"
 # shellcheck source=tests/lib/stage.sh
 . "$(dirname "$0")/../lib/stage.sh"
+. "$(dirname "$0")/../agent/http_lib.sh"
+need_http "$program"
 
 start n1 1 --store --dns-addr "$net.1:8600" --http-addr "$net.1:7380" --http-metrics hearsay,serf,memberlist
 started n1

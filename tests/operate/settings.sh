@@ -10,6 +10,7 @@ HEARSAY=$1
 . "$(dirname "$0")/../lib/stage.sh"
 # shellcheck source=tests/agent/http_lib.sh
 . "$(dirname "$0")/../agent/http_lib.sh"
+need_http "$HEARSAY"
 export HEARSAY_RPC_ADDR="$net.1"
 url=http://$net.1:7380
 umask 022
@@ -73,6 +74,7 @@ start_n1
 has_tags a=1,b=1 || fail 'a damaged file costs the configured tags'
 
 # Open ports, and a secret in a file of settings.
+need openssl
 openssl req -x509 -newkey ed25519 -nodes -keyout "$work/key" -out "$work/crt" -subj /CN=n2 2>/dev/null
 echo "{\"encrypt_key\": \"$("$HEARSAY" keygen)\"}" >"$work/key.json"
 start n2 2 --config-file "$work/key.json" --rpc-addr 0.0.0.0:7374 --rpc-open --http-addr 0.0.0.0:7443 --http-tls-cert "$work/crt" --http-tls-key "$work/key"

@@ -25,7 +25,7 @@ sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from clients import CONSUL, DNS, HANDSHAKE, IP, OWN, PEER, RPC, agent, ask, dns_question, encode, get, pack, read_until, rpc, send
 from pings import (IS_LONG, READERS, SENDER, alive, call, gossip, hold_nobody_up, peak_mib, ping_ms, read_the_catalog, report,
                    worst_ping_during, worst_ping_ms)
-from stage import PATIENCE_S, Agent, Stage, play, within
+from stage import PATIENCE_S, Agent, Stage, need, play, within
 from store_wire import store_push
 
 
@@ -349,6 +349,7 @@ def lists_over_rpc_grow_only_as_fast_as_clients_read(stage: Stage) -> None:
 
 def handshakes_of_tls_hold_nobody_up(stage: Stage) -> None:
     key, certificate, context = str(stage.work / "key"), str(stage.work / "certificate"), ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    need("openssl")
     subprocess.run([*"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=a -keyout".split(), key, "-out", certificate], check=True,
                    capture_output=True)
     a, hello = agent(stage, "--http-tls-cert", certificate, "--http-tls-key", key).start(), ssl.MemoryBIO()

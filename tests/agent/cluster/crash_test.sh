@@ -9,6 +9,7 @@ AGENT="$program agent"
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 # shellcheck source=tests/lib/stage.sh
 . "$here/../../lib/stage.sh"
+need ss
 
 alive() {
     [ "$("$program" members --rpc-addr "$net.$1:7373" --status alive --format json | grep -o '"name"' | wc -l)" = "$2" ]
@@ -74,7 +75,7 @@ tr -s ' \n' ' ' <"$work/why" | grep -q "$gone" || fail "why tells it: $(cat "$wo
 # a suspicion comes before its verdict, also if both have the same millisecond
 awk '$4 == "member-failed" { failed[$3] = 1 } $4 == "member-suspect" && failed[$3] { exit 1 }' "$work/why" || fail "why is in order: $(cat "$work/why")"
 within "the event log tells it" has_line "$work/a$teller.events" "member-failed.*$gone"
-if [ -n "$http" ]; then
+if [ -n "$http" ] && has_tool curl; then
     curl -s -m 10 "http://$net.$teller:7380/v1/why/a5" >"$work/why.json"
     grep -q "$gone" "$work/why.json" || fail "/v1/why tells it: $(cat "$work/why.json")"
 fi

@@ -12,7 +12,7 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
-from stage import NET, Agent, Stage, call, play_side_by_side, within
+from stage import NET, Agent, Stage, call, need, play_side_by_side, within
 
 ACK = bytes.fromhex("0282a75061796c6f6164c0a55365714e6f01")
 LINK_ETHERNET, LINK_COOKED_2 = 1, 276
@@ -119,6 +119,7 @@ class Healthy(BaseHTTPRequestHandler):
 
 def a_check_asks_for_the_given_server_name(stage: Stage) -> None:
     key, certificate = stage.work / "key", stage.work / "certificate"
+    need("openssl")
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=web.test", "-keyout", key, "-out", certificate],
                    check=True, capture_output=True)
     asked: set[object] = set()

@@ -5,6 +5,7 @@
 HEARSAY=$1
 AGENT="$HEARSAY agent"
 . "$(dirname "$0")/../../lib/stage.sh"
+need curl
 
 # send FIRST LAST: over one connection, without waiting for answers. Maps and texts of MessagePack as Serf's RPC has them; every request has number 7.
 send() {

@@ -7,6 +7,8 @@ AGENT="$1 agent"
 HEARSAY=$1
 # shellcheck source=tests/lib/stage.sh
 . "$(dirname "$0")/../../lib/stage.sh"
+. "$(dirname "$0")/../http_lib.sh"
+need_http "$1"
 umask 077
 
 # publish NUMBER FILE CONTENT: the agent's folder is a link, which moves to a changed copy

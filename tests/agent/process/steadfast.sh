@@ -37,6 +37,7 @@ for host in 2 3 4; do # its start and the overflow each make it look once
     within "it follows to 10.1.0.$host" is_at "10.1.0.$host"
 done
 
+need pgrep
 within 'some checks run, and the others wait' has_begun_some
 before=$(wc -l <"$work/begun")
 kill "$pid"

@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
-from stage import PATIENCE_S, Agent, Stage, call, play_side_by_side, within
+from stage import PATIENCE_S, Agent, Stage, call, need, play_side_by_side, within
 
 OLD, NEW, FOREIGN = (base64.b64encode(bytes([byte]) * 32).decode() for byte in (1, 2, 3))
 
@@ -120,6 +120,7 @@ def auto_reload_takes_a_renewed_certificate(stage: Stage) -> None:
     key, certificate = stage.work / "tls.key", stage.work / "tls.crt"
 
     def renew() -> str:
+        need("openssl")
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=a", "-keyout", key, "-out", certificate],
                        check=True, capture_output=True)
         return certificate.read_text()

@@ -6,7 +6,7 @@
 AGENT="$1 agent"
 hold=$2
 . "$(dirname "$0")/../../lib/stage.sh"
-need_serf
+need serf ss
 
 start d1 1
 first=$pid

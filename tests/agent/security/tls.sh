@@ -5,7 +5,9 @@
 AGENT="$1 agent"
 # shellcheck source=tests/lib/stage.sh
 . "$(dirname "$0")/../../lib/stage.sh"
-command -v openssl >/dev/null || skip 'openssl is not installed'
+. "$(dirname "$0")/../http_lib.sh"
+need_http "$1"
+need openssl
 . "$(dirname "$0")/../../lib/wrong_clock.sh"
 
 certify() {

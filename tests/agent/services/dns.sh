@@ -47,7 +47,7 @@ expect '^hearsay. 0 IN NS D1.node.hearsay.' NS hearsay
 expect 'Transfer failed' AXFR hearsay
 
 # forwarded, as a machine's own resolver would
-if command -v dnsmasq >/dev/null; then
+if has_tool dnsmasq; then
     spawn dnsmasq dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --user="$(id -un)" --pid-file= --port=8653 --listen-address="$net.3" \
         --bind-interfaces --server="/hearsay/$net.1#8600"
     forwarded() {

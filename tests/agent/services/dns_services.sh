@@ -99,7 +99,7 @@ within "many are known" answers 'ANSWER: 40' +tcp many.service.hearsay
 expect 'flags: qr aa tc rd; QUERY: 1, ANSWER: 29,' +ignore +noedns many.service.hearsay
 expect 'ANSWER: 40' +noedns many.service.hearsay # dig goes on by TCP
 expect 'ANSWER: 40, AUTHORITY: 0, ADDITIONAL: 41' +tcp SRV many.service.hearsay
-if [ -n "$http" ] && command -v curl >/dev/null; then
+if [ -n "$http" ] && has_tool curl; then
     curl -s "http://$net.4:7380/metrics" >"$work/metrics"
     grep -Eq '^hearsay_dns_truncated_total [1-9]' "$work/metrics" || fail "figures: $(grep dns "$work/metrics")"
     grep -Eq '^hearsay_dns_nxdomain_total [1-9]' "$work/metrics" || fail "figures: $(grep dns "$work/metrics")"

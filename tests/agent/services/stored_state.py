@@ -15,6 +15,7 @@ from pathlib import Path
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from clients import CONSUL, OWN, agent, ask
 from stage import Stage, play, within
+from tracing import need_tracing
 
 KEY = "A" * 22 + "=="
 
@@ -58,8 +59,7 @@ def the_next_upgrade_changes_no_maintenance(stage: Stage) -> None:
 
 
 def each_replaced_file_is_synced_with_its_folder(stage: Stage) -> None:
-    if not shutil.which("strace") or subprocess.run(["strace", "-o", os.devnull, "true"]).returncode != 0:
-        return print("skipped: strace does not work here")
+    need_tracing()
     work = stage.work.resolve()
     traced = work / "traced"
     traced.write_text(f'#!/bin/sh\nexec strace -D -ff -ttt -y -e "trace=/^(rename.*|f.*sync|write)$" -o "{work}/calls" "{sys.argv[1]}" "$@"\n')

@@ -8,6 +8,7 @@ from pathlib import Path
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from stage import Agent, Stage, call, play, within
+from tracing import need_tracing
 
 KEYS = {"app/mode", "db/host", "mail/relay", "web/title"}
 
@@ -62,10 +63,8 @@ def a_comment_may_replace_an_entry(stage: Stage) -> None:
 
 
 def a_read_error_deletes_nothing(stage: Stage) -> None:
+    need_tracing()
     a, file = backed_up(stage)
-    if call(["sh", "-c", "strace true"]).returncode != 0:
-        print("skipped: strace does not work here")
-        return
 
     for read in range(1, 7):  # three passes, each with a second read that finds the end
         done = call(["strace", "-o", stage.work / "trace", "-E", "ASAN_OPTIONS=detect_leaks=0", "-P", file, "-e", f"inject=read:error=EIO:when={read}",

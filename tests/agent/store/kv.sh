@@ -140,7 +140,7 @@ for command in 'put k v' 'get k' 'delete k' list export status watch; do
     wrong 1 'the store of this agent is off: start it with --store' kv $command
 done
 wrong 1 'the store of this agent is off' kv import "$work/many"
-if command -v serf >/dev/null; then
+if has_tool serf; then
     start_serf s5 5
     at=5
     within "s5 answers" serf members -rpc-addr="$net.5:7373"

@@ -152,7 +152,7 @@ wrong 1 'longer than 1048576 bytes' sh -c "head -c 1048577 /dev/zero | '$HEARSAY
 wrong 2 '\-\-large needs a file' "$HEARSAY" event --rpc-addr "$net.2:7373" --large blob
 
 # ---- Serf among them ----------------------------------------------------------------------------------------------------------------------
-if command -v serf >/dev/null; then
+if has_tool serf; then
     start_serf s5 5 -encrypt "$(cat "$work/key")" -join "$net.1"
     serf=$pid
     within "Serf joins" sees 5 a4 alive
