@@ -2,6 +2,7 @@
  *
  * Keeps a table of an SQLite database equal on three nodes. Each line of the input is a write: "KEY VALUE" sets a row, and "KEY" deletes
  * it. The newest write wins. The database is NAME.db. doc/repair.md explains the calls, and table.py is the same in Python.
+ * Both need SQLite 3.35.
  *
  *     table NAME ADDRESS[:PORT] [PEER…]
  */

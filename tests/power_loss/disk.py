@@ -3,6 +3,8 @@
 
 An image maps each path to None for a directory, or to (inode, content) for a file.
 """
+from __future__ import annotations
+
 import os
 import random
 import shutil

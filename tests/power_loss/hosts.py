@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Real agents on loopback addresses, each with a directory that stands for its disk."""
+from __future__ import annotations
+
 import base64
 import hashlib
 import http.client

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Each mode lists its trials. README.md explains them."""
+from __future__ import annotations
+
 import errno
 import random
 import subprocess

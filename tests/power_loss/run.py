@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """Starts real agents on the states that a power loss, an I/O error or damage may leave. README.md explains the modes."""
+from __future__ import annotations
+
 import argparse
 import collections
 import multiprocessing

@@ -19,7 +19,7 @@ from functools import partial
 from typing import Any
 
 sys.path.insert(1, f"{sys.path[0]}/../lib")
-from stage import Member, Stage, perform, within
+from stage import Member, Stage, perform, skip, within
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 parser = argparse.ArgumentParser(description=__doc__)
@@ -28,6 +28,8 @@ parser.add_argument("--rows", type=int, default=3000)
 parser.add_argument("--kills", type=int, default=3)
 parser.add_argument("--python", action="store_true", help="the third process is examples/table.py")
 flags = parser.parse_args()
+if sqlite3.sqlite_version_info < (3, 35):
+    skip("the example needs SQLite 3.35")
 BUILD = flags.build.resolve()
 ADDRESSES = [f"127.{65 + os.getpid() % 150}.73.{number + 1}" for number in range(3)]
 until = partial(within, seconds=120 + flags.rows / 1000, pause_s=0.1 + flags.rows / 1e6)

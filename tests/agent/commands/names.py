@@ -4,6 +4,8 @@
 # Names stay text in every kind of output. Members, tags, keys and events have names with escape codes, quotes and bytes that are not UTF-8.
 # Text has nothing that steers a terminal, JSON parses, a shell reads the names in remedies back, and bash completes the right key.
 # Runs without: iproute2
+from __future__ import annotations
+
 import json
 import os
 import pty

@@ -23,7 +23,8 @@ def youngest_child(pid: int) -> int:
 def stop_container_with_a_script(stage, init: str) -> None:
     a = Host(stage, f"user=trap 'echo trap >>got; exit 1' TERM; {SLOW}")
     shutil.copy("/bin/sh", "tini")
-    write_program("container", f'exec {shlex.join(CONTAINER)} {init} "$HEARSAY" "$@"')
+    reset = "env --default-signal=TERM"  # the unshare of Debian 11 leaves it ignored
+    write_program("container", f'exec {shlex.join(CONTAINER)} {reset} {init} "$HEARSAY" "$@"')
     a.start_slow_script(program="./container")
     process_1 = youngest_child(a.process.pid)
     agent = youngest_child(process_1) if init else process_1
