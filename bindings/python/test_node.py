@@ -70,6 +70,19 @@ class End(NodeTest):
                 list(node)  # ends when the node has stopped
             warning.assert_not_called()
 
+    def test_a_short_close_is_a_leave_with_the_protocol_of_memberlist(self) -> None:
+        """The keeper has no room for the value, so the goodbye still waits when the program stops."""
+        keeper = self.start("keeper", protocol="memberlist", store=True, store_value_max=1)
+        job = self.start("job", protocol="memberlist", store=True)
+        job.join(keeper.address)
+        job.store["key"] = b"too large"
+
+        with self.assertLogs("hearsay"):
+            job.close(timeout=0.3)
+            list(job)
+        end = next(event.type for event in keeper if event.type in (EventType.MEMBER_LEAVE, EventType.MEMBER_FAILED))
+        self.assertEqual(end, EventType.MEMBER_LEAVE)
+
     def test_close_warns_of_writes_that_no_member_has_confirmed(self) -> None:
         """The keeper has no room for the value. With a short timeout, the stop comes before the end of the leave."""
         keeper = self.start("keeper", store=True, store_value_max=1)

@@ -43,6 +43,12 @@ static void with_cheap_store_of_memberlist(struct story *c, struct hearsay_optio
     o->personality = HEARSAY_MEMBERLIST;
 }
 
+static void with_memberlist_and_two_stores(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_cheap_store_of_memberlist(c, o, number);
+    o->store = number > 1;
+}
+
 static void with_one_disk(struct story *c, struct hearsay_options *o, unsigned number)
 {
     with_cheap_store(c, o, number);
@@ -250,6 +256,146 @@ STORY(a_whole_cluster_stops_without_delay_or_warning)
     for (unsigned i = 1; i <= 5; i++) {
         expect(c, !hearsay_has_unconfirmed_writes(host_of(c, n(i))->node), "n%u does not warn", i);
     }
+}
+
+static void write_with_copies(struct story *c, nodes who, uint32_t copies)
+{
+    struct host *host = host_of(c, who);
+    hearsay_err err = hearsay_put(host->node, host_now(host), bytes_of_string("key"), bytes_of_string("value"), 0, copies, NULL);
+    expect(c, err == HEARSAY_OK, "it writes");
+    host_drain(host);
+    advance(c, ms(10));
+}
+
+STORY(the_last_of_a_stack_does_not_wait_for_a_confirmed_write)
+{
+    start_stores(c, 9, with_store);
+    leave(c, n1);
+    expect_told_within(c, seconds(PLAIN_LEAVE_S), n1, HEARSAY_LEAVE_DONE, nobody);
+    write_with_copies(c, n9, 3);
+
+    switch_off(c, n1);
+    crash(c, from_to(2, 8));
+    leave(c, n9);
+    finish_leave(c, n9, PLAIN_LEAVE_S + 1, false);
+}
+
+STORY(the_last_of_a_stack_does_not_warn_after_it_has_seen_the_others_crash)
+{
+    start_stores(c, 2, with_store);
+    write_with_copies(c, n2, 2);
+    crash(c, n1);
+    expect_sees_within(c, seconds(10), n2, n1, DEAD);
+
+    leave(c, n2);
+    finish_leave(c, n2, PLAIN_LEAVE_S, false);
+}
+
+STORY(a_round_that_lists_a_write_confirms_it_for_the_last_of_a_stack)
+{
+    start_stores(c, 3, with_store);
+    write_keys(c, n3, 0, 1);
+    advance(c, seconds(2));
+
+    crash(c, n1 | n2);
+    leave(c, n3);
+    finish_leave(c, n3, PLAIN_LEAVE_S, false);
+}
+
+STORY(a_write_that_nobody_has_waits_for_a_member_that_restarts)
+{
+    start_stores(c, 2, with_store);
+    crash(c, n1);
+    write_keys(c, n2, 0, 1);
+    leave(c, n2);
+    advance(c, seconds(2));
+
+    restart(c, n1);
+    join(c, n1, n2);
+    finish_leave(c, n2, WHOLE_LEAVE_S, false);
+    expect_keys_within(c, 0, n1, 1);
+}
+
+/* n2 confirms a write that n3 misses, and crashes. */
+static void leave_beside_silent_member(struct story *c)
+{
+    start_stores(c, 3, with_store);
+    cut(c, n3, everyone);
+    write_with_copies(c, n1, 2);
+    crash(c, n2);
+    leave(c, n1);
+}
+
+STORY(a_confirmed_write_still_waits_for_a_silent_member)
+{
+    leave_beside_silent_member(c);
+    advance(c, seconds(3));
+
+    mend(c);
+    finish_leave(c, n1, WHOLE_LEAVE_S - 3, false);
+    expect_keys_within(c, 0, n3, 1);
+}
+
+STORY(a_confirmed_write_is_warned_of_if_a_member_stays_silent)
+{
+    leave_beside_silent_member(c);
+    finish_leave(c, n1, WHOLE_LEAVE_S, true);
+}
+
+STORY(a_program_that_stops_at_once_is_not_warned_of_a_confirmed_write)
+{
+    start_stores(c, 3, with_store);
+    write_with_copies(c, n3, 3);
+    leave(c, n3);
+    expect(c, !hearsay_has_unconfirmed_writes(host_of(c, n3)->node), "nothing is unconfirmed");
+}
+
+/* The only other store hangs while n3 leaves. */
+static struct host *leave_beside_frozen_store(struct story *c)
+{
+    start_stores(c, 3, with_memberlist_and_two_stores);
+    freeze(c, n2);
+    write_keys(c, n3, 0, 1);
+    leave(c, n3);
+    advance(c, seconds(2));
+    return host_of(c, n3);
+}
+
+STORY(a_leave_that_is_cut_short_is_no_failure_with_the_protocol_of_memberlist)
+{
+    struct host *host = leave_beside_frozen_store(c);
+    hearsay_cut_leave_short(host->node, host_now(host));
+    host_drain(host);
+    switch_off(c, n3);
+    expect_sees_within(c, seconds(1), n1, n3, LEFT);
+}
+
+STORY(flushing_events_does_not_end_the_hand_over)
+{
+    struct host *host = leave_beside_frozen_store(c);
+    hearsay_flush_events(host->node, host_now(host));
+    host_drain(host);
+    advance(c, ms(500));
+    expect_sees(c, n1, n3, ALIVE);
+
+    thaw(c, n2);
+    finish_leave(c, n3, 4, false);
+    expect_keys_within(c, 0, n2, 1);
+}
+
+STORY(a_large_value_does_not_end_the_hand_over_of_small_ones_with_the_protocol_of_memberlist)
+{
+    static const uint8_t large[100000];
+    start_stores(c, 3, with_cheap_store_of_memberlist);
+    struct host *host = host_of(c, n3);
+    write_keys(c, n3, 0, 2000);
+    hearsay_err err = hearsay_put(host->node, host_now(host), bytes_of_string("large"), bytes_of(large, sizeof large), 0, 1, NULL);
+    expect(c, err == HEARSAY_OK, "it writes");
+
+    leave(c, n3);
+    expect_told_within(c, seconds(WHOLE_LEAVE_S), n3, HEARSAY_LEAVE_DONE, nobody);
+    switch_off(c, n3);
+    expect_keys_within(c, seconds(60), n1, 2000);
 }
 
 STORY(a_job_writes_and_leaves_before_its_join_has_ended)

@@ -82,6 +82,17 @@ static void without_an_intent_only_an_upload_ends_the_wait(void **state)
     STEP_IS(SEND);
 }
 
+static void without_an_intent_small_writes_get_a_moment_beside_an_upload(void **state)
+{
+    (void)state;
+    facts.has_intent = false;
+    facts.is_uploading = facts.has_small_writes = true;
+    STEP_IS(SEND);
+
+    facts.leaving_us = LAST_WRITES_SMALL_US;
+    STEP_IS(GO_ON);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -91,6 +102,7 @@ int main(void)
         cmocka_unit_test_setup(a_job_that_has_just_joined_looks_for_a_store, begin_leave),
         cmocka_unit_test_setup(an_import_in_the_feeds_is_not_sent_twice, begin_leave),
         cmocka_unit_test_setup(without_an_intent_only_an_upload_ends_the_wait, begin_leave),
+        cmocka_unit_test_setup(without_an_intent_small_writes_get_a_moment_beside_an_upload, begin_leave),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -262,7 +262,7 @@ void channels_init(struct direct *d, struct turn *turn, struct streams *streams)
 {
     *d = (struct direct){.streams = streams, .members = &streams->membership->members, .frame.memory = turn->memory};
     streams->direct = d;
-    links_listen(turn, &(struct link_listener){MESSAGE_DIRECT, d, send_hello, on_direct_frame, NULL, on_direct_closed});
+    links_listen(turn, &(struct link_listener){MESSAGE_DIRECT, d, send_hello, on_direct_frame, .on_closed = on_direct_closed});
 }
 
 void channels_end_all(struct direct *d, struct turn *turn, const char *problem)

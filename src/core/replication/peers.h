@@ -33,6 +33,7 @@ struct peer {
     bool is_foreign;                /* it has another store_secret: its tree cannot be compared with ours */
     bool is_in_memory;              /* its last receipt said that it has no disk */
     bool is_pipelined;              /* as its last standing said */
+    bool is_refusing;               /* its host has refused a connection, and it has not spoken since */
     struct standing_peer standing;
     uint64_t busy_until;            /* attended time; it asked for patience */
     struct peer_traffic traffic;
@@ -51,6 +52,8 @@ void peers_deinit(struct peers *p, const struct hearsay_allocator *memory);
 /* The peer that speaks from this address, or PEERS_NONE. */
 uint32_t peers_find(const struct peers *p, const struct hearsay_address *from);
 uint32_t peers_find_slot(const struct peers *p, uint32_t slot);
+/* The slot of the peer's member, also if that went long ago. MEMBERS_NONE once it is no longer listed. */
+uint32_t peers_find_member(const struct peers *p, const struct members *m, uint32_t peer);
 /* The member turned out to hold the store, or moved. PEERS_NONE when memory is out. */
 uint32_t peers_enter(struct peers *p, struct turn *turn, const struct members *m, uint32_t slot);
 /* The slot means nothing any more. */
@@ -68,6 +71,7 @@ void peers_note_beacon(struct peers *p, uint32_t peer, const struct store_messag
 void peers_note_foreign(struct peers *p, uint32_t peer, bool is_foreign);
 void peers_note_in_memory(struct peers *p, uint32_t peer, bool is_in_memory);
 void peers_note_pipelined(struct peers *p, uint32_t peer, bool is_pipelined);
+void peers_note_refusing(struct peers *p, uint32_t peer, bool is_refusing);
 /* Its root of this epoch equals ours. */
 void peers_note_equal(struct peers *p, uint32_t peer, uint32_t epoch);
 /* An older root of ours differs from its. Returns for how many epochs in a row that was so, since peers_clear_odd_roots. */

@@ -97,6 +97,27 @@ def an_entry_that_expires_meanwhile_needs_no_copies(stage: Stage) -> None:
     a.run("kv import", *PATIENTLY, saved(stage, [line("k", ttl_s=0.05)]))
 
 
+def await_repeat(agent: Agent, key: str) -> None:
+    within(f"{key} is written", lambda: key in content_of(agent))
+    before = agent.run("kv get", "--format", "json", key)
+    within(f"{key} is written again", lambda: agent.run("kv get", "--format", "json", key) != before)
+
+
+def a_replaced_write_is_not_repeated_and_fails_the_import_at_its_end(stage: Stage) -> None:
+    a = Agent(stage, "a", 1, "--set", "copies_timeout_ms=2000").start()
+    keys = [f"k/{i}" for i in range(1000)]
+    command = spawn_import(stage, a, *PATIENTLY, saved(stage, [line(key) for key in keys]), stderr=subprocess.PIPE, text=True)
+    await_repeat(a, "k/1")
+    a.run("kv put", "k/0", "new")
+    await_repeat(a, "k/1")
+    await_repeat(a, "k/1")  # the replaced write has failed by now
+
+    b = Agent(stage, "b", 2, "--join", a.ip).start()
+    errors = command.communicate()[1]
+    assert command.returncode == 1 and "others have overwritten 1 of the keys" in errors, errors
+    within("b has all keys", lambda: content_of(b) == {**dict.fromkeys(keys, b"x"), "k/0": b"new"})
+
+
 def a_terminal_shows_the_progress(stage: Stage) -> None:
     a, _ = pair(stage)
     screen, device = os.openpty()
@@ -112,4 +133,5 @@ def a_terminal_shows_the_progress(stage: Stage) -> None:
 
 
 play([the_writer_may_crash_afterwards, a_restore_waits_for_its_deletes, too_few_agents_end_the_import_early,
-      the_timeout_may_exceed_that_of_the_agent, an_entry_that_expires_meanwhile_needs_no_copies, a_terminal_shows_the_progress])
+      the_timeout_may_exceed_that_of_the_agent, an_entry_that_expires_meanwhile_needs_no_copies,
+      a_replaced_write_is_not_repeated_and_fails_the_import_at_its_end, a_terminal_shows_the_progress])
