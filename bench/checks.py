@@ -1,8 +1,8 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# The CPU of an agent that runs 1,000 checks every 10 s, beside Consul if it is installed. checks.py PROGRAM [SECONDS]
-# HAProxy answers the checks: on one port, and in the last row each on a port of its own.
+# The CPU of an agent that runs 1,000 checks every 10 s, beside Consul if it is installed. checks.py PROGRAM NAME [FLAGS]
+# HAProxy answers the checks: on one port, and in the last row each on a port of its own. --quick runs 100 checks every second instead.
 import json
 import os
 import subprocess
@@ -12,9 +12,11 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
-from harness import NET, spawn, work
+from harness import NET, soon, spawn, work
+from rows import IS_QUICK, PROGRAM, missed, row
 
-PROGRAM, SECONDS = sys.argv[1], float(sys.argv[2]) if sys.argv[2:] else 20
+CHECKS, INTERVAL_S = (100, 1) if IS_QUICK else (1000, 10)
+SECONDS = 2 * INTERVAL_S
 PEERS = subprocess.check_output(["sh", Path(__file__).parent / "../packaging/peers.sh", "where"], text=True).strip()
 
 
@@ -26,6 +28,11 @@ def cpu_s(pid: int) -> float:
     return sum(int(path.read_text().split()[0]) for path in Path(f"/proc/{pid}/task").glob("*/schedstat")) / 1e9
 
 
+def count_passing() -> int:
+    """Each check has a line, and so has its service."""
+    return subprocess.run([PROGRAM, "service", "checks", "--rpc-addr", f"{NET}.1:7373"], capture_output=True, text=True).stdout.count(" passing ") // 2
+
+
 with ExitStack() as outer:
     pem, services = work / "web.pem", work / "services.json"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=web", "-addext", f"subjectAltName=IP:{NET}.9",
@@ -34,18 +41,23 @@ with ExitStack() as outer:
                                   f" bind {NET}.9:9000-9999 ssl crt {pem}\n http-request return status 200\n")
     start(outer, "haproxy", "-db", "-f", work / "web.cfg")
     for title, kind, prefix, port, step in (("tcp", "tcp", "", 8080, 0), ("http", "http", "http://", 8080, 0), ("https", "http", "https://", 9000, 0),
-                                            ("https, 1,000 servers", "http", "https://", 9000, 1)):
-        defined = [{"name": f"s{i}", "check": {kind: f"{prefix}{NET}.9:{port + i * step}", "interval": "10s"}} for i in range(1000)]
+                                            ("https, a server each", "http", "https://", 9000, 1)):
+        defined = [{"name": f"s{i}", "check": {kind: f"{prefix}{NET}.9:{port + i * step}", "interval": f"{INTERVAL_S}s"}} for i in range(CHECKS)]
         services.write_text(json.dumps({"services": defined}))
         with ExitStack() as inner:
             agents = {"hearsay": start(inner, PROGRAM, "agent", "--bind", f"{NET}.1", "--rpc-addr", f"{NET}.1:7373", "--store", "--config-file", services)}
             if os.path.exists(f"{PEERS}/bin/consul"):
                 agents["Consul"] = start(inner, f"{PEERS}/bin/consul", "agent", "-dev", "-log-level", "err", "-bind", f"{NET}.2", "-client", f"{NET}.2",
                                          "-hcl", "disable_update_check=true", "-config-file", services)
-            time.sleep(60 if prefix == "https://" else 15)  # the first handshakes
+            soon(lambda: count_passing() == CHECKS, 1, 60)
+            time.sleep(INTERVAL_S * (5 if prefix == "https://" else 1))  # the first handshakes
+
             before = {name: cpu_s(pid) for name, pid in agents.items()}
             time.sleep(SECONDS)
-            shares = [f"{name} {100 * (cpu_s(pid) - before[name]) / SECONDS:.1f} %" for name, pid in agents.items()]
-            checks = subprocess.check_output([PROGRAM, "service", "checks", "--rpc-addr", f"{NET}.1:7373"], text=True)
-            print(f"{title:21}", ", ".join(shares), f"of a core; {checks.count(' passing ') // 2} pass;",
-                  f"hearsay has {int(Path('/proc', str(agents['hearsay']), 'statm').read_text().split()[1]) / 256:.0f} MiB", flush=True)
+            ours, *theirs = [100 * (cpu_s(pid) - before[name]) / SECONDS for name, pid in agents.items()]
+
+            row(f"{CHECKS:,} checks, {title}", "% of a core", ours, "consul" if theirs else "", theirs[0] if theirs else 1, 0.5 if theirs else None)
+            row("  that do not pass", "", CHECKS - count_passing(), limit=0)
+            row("  memory", "MiB", int(Path(f"/proc/{agents['hearsay']}/statm").read_text().split()[1]) / 256)
+
+sys.exit(len(missed) > 0)

@@ -40,9 +40,8 @@ int main(int argc, char **argv)
     unsigned count = flags.is_quick ? 60 : 250;
     struct crowd ours = measure(AGENTS_HEARSAY, count), theirs = measure(AGENTS_SERF, count);
     char what[64];
-    snprintf(what, sizeof what, "%u agents started at once all met", count);
-    report_limit(what, "s", ours.seconds, 10);
-    report_ratio("the same (60 = not within a minute)", "s", ours.seconds, "serf", theirs.seconds, 1);
+    snprintf(what, sizeof what, "%u agents started at once all met (60 = never)", count);
+    report_ratio(what, "s", ours.seconds, "serf", theirs.seconds, 1);
     report_ratio("agents that gave up", "", ours.ended, "serf", theirs.ended, 1);
     report_limit("agents that do not know everybody", "", count - ours.met, 0);
     report_ratio("the same", "", count - ours.met, "serf", count - theirs.met, 1);

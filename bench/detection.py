@@ -55,8 +55,8 @@ def silent_host(nodes: int, runs: int) -> None:
 
     both = on_and_off(runs, [nodes], SETTLED_S + 25, lambda rng: fault(rng, "switch_off", {}))
     on, off = ([known_after(report) for report in reports] for reports in both)
-    row(f"all of {nodes} know of a silent host, mean", "s", mean(on), "option off", mean(off), limit=3)
-    row(f"  the slowest of {len(on)} runs", "s", max(on), "option off", max(off), limit=4.5 if nodes <= 100 else None)
+    row(f"all of {nodes} know of a silent host, mean", "s sim", mean(on), "option off", mean(off), limit=3)
+    row(f"  the slowest of {len(on)} runs", "s sim", max(on), "option off", max(off), limit=4.5 if nodes <= 100 else None)
 
 
 def false_verdicts(trouble: str, draw: Callable[[Random], Scenario]) -> None:
@@ -79,7 +79,7 @@ def idle_traffic() -> None:
         return float(sent[SETTLED_S + 120] - sent[SETTLED_S]) / 120 / 20
 
     on, off = (mean(map(rate, reports)) for reports in on_and_off(20, [20], SETTLED_S + 120, lambda _: {"faults": []}))
-    row("an idle node among 20 sends", "B/s", on, "option off", off, most=1.02)
+    row("an idle node among 20 sends", "B/s sim", on, "option off", off, most=1.02)
 
 
 EXPERIMENTS: dict[str, Callable[[], None]] = {

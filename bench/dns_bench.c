@@ -184,6 +184,7 @@ struct kind {
     const char *what, *name;
     uint16_t type, udp_bytes;
     unsigned least; /* records that a right answer has at least */
+    double most; /* times the CPU of an echo */
 };
 
 static struct hearsay_bytes question_of(const struct kind *kind, unsigned number, uint8_t room[512])
@@ -227,7 +228,6 @@ static void compare(const struct kind *kind, unsigned batches)
     static double ours[1000], floor_us[1000];
     int dns = connect_to(8600), plain = connect_to(ECHO_PORT);
     unsigned number = 0;
-    char what[120];
     report_progress(kind->what);
     for (unsigned i = 0; i < batches; i++) {
         ours[i] = ask_batch(dns, kind, &number, false);
@@ -236,21 +236,19 @@ static void compare(const struct kind *kind, unsigned batches)
     close(dns);
     close(plain);
     double median_ours = median(ours, batches), median_floor = median(floor_us, batches);
-    report_ratio(kind->what, "us CPU", median_ours, "UDP echo", median_floor, NAN);
-    snprintf(what, sizeof what, "%s: beyond the echo", kind->what);
-    report_limit(what, "us CPU", median_ours - median_floor, 50);
+    report_ratio(kind->what, "us CPU", median_ours, "UDP echo", median_floor, kind->most);
 }
 
 int main(int argc, char **argv)
 {
     static const struct kind kinds[] = {
-        {"A of 100 instances, 512 bytes", "web%u.service.hearsay", DNS_A, 0, 25},
-        {"A of 100 instances, all of them", "web%u.service.hearsay", DNS_A, 4096, 100},
-        {"A of those with a tag", "production.web%u.service.hearsay", DNS_A, 4096, 100},
-        {"SRV of 100 instances, 1232 bytes", "_web%u._tcp.service.hearsay", DNS_SRV, 1232, 25},
-        {"SRV of 100 instances, all of them", "_web%u._tcp.service.hearsay", DNS_SRV, 8192, 100},
-        {"A of a node", "n%u.node.hearsay", DNS_A, 0, 1},
-        {"a service that does not exist", "mail%u.service.hearsay", DNS_A, 0, 0},
+        {"A of 100 instances, 512 bytes", "web%u.service.hearsay", DNS_A, 0, 25, 8},
+        {"A of 100 instances, all of them", "web%u.service.hearsay", DNS_A, 4096, 100, 12},
+        {"A of those with a tag", "production.web%u.service.hearsay", DNS_A, 4096, 100, 14},
+        {"SRV of 100 instances, 1232 bytes", "_web%u._tcp.service.hearsay", DNS_SRV, 1232, 25, 8},
+        {"SRV of 100 instances, all of them", "_web%u._tcp.service.hearsay", DNS_SRV, 8192, 100, 20},
+        {"A of a node", "n%u.node.hearsay", DNS_A, 0, 1, 2},
+        {"a service that does not exist", "mail%u.service.hearsay", DNS_A, 0, 0, 2},
     };
     struct report_flags flags = report_begin("dns", argc, argv);
     struct hearsay_services_stats stats;

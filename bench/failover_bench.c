@@ -87,8 +87,8 @@ static void measure_silent_host(uint32_t nodes, unsigned runs)
 
     char what[64];
     (void)snprintf(what, sizeof what, "all of %u avoid a silent host, mean", nodes);
-    report_value(what, "s", failed_s / runs);
-    report_limit("  with --skip-suspects", "s", avoided_s / runs, 3);
+    report_value(what, "s sim", failed_s / runs);
+    report_limit("  with --skip-suspects", "s sim", avoided_s / runs, 3);
 }
 
 /* A run has ten hours of all members together, so each size gets the same number of probes. */
@@ -106,7 +106,7 @@ static void measure_loss(uint32_t nodes, unsigned runs, double loss, double most
 
     char what[64];
     (void)snprintf(what, sizeof what, "healthy but avoided: of %u, %g %% loss", nodes, 100 * loss);
-    report_limit(what, "% of time", 100 * (double)avoided_us / ((double)span_us * runs * nodes * (nodes - 1)), most_percent);
+    report_limit(what, "% sim time", 100 * (double)avoided_us / ((double)span_us * runs * nodes * (nodes - 1)), most_percent);
 }
 
 int main(int argc, char **argv)

@@ -136,7 +136,7 @@ static void lose_hub(struct cluster *c)
     report_value("    false suspicions in all lists", "", (double)loss.suspicions);
     report_limit("    lost reliable messages", "", loss.sent - fmin(loss.arrived, loss.confirmed), 0);
     report_limit("    members unaware of it after 40 s", "", c->count - 1.0 - loss.noticed, 0);
-    report_value("    the last one knows it after", "s", (double)(loss.noticed_at - c->seats[0]->down_at) / SECOND);
+    report_value("    the last one knows it after", "s sim", (double)(loss.noticed_at - c->seats[0]->down_at) / SECOND);
 }
 
 static struct rates measure_idle(struct cluster *c, struct fleet fleet)
@@ -148,9 +148,9 @@ static void everyday(struct fleet fleet)
 {
     struct cluster *c = gather(fleet);
     struct rates idle = measure_idle(c, fleet);
-    report_limit("  an idle device sends", "B/s", idle.device, 2000);
-    report_limit("  the busiest hub sends", "kB/s", idle.hub / 1000, 1200);
-    report_limit("  the slowest of five events reaches all", "ms", slowest_event_ms(c), fleet.is_metered ? NAN : 500);
+    report_limit("  an idle device sends", "B/s sim", idle.device, 2000);
+    report_limit("  the busiest hub sends", "kB/s sim", idle.hub / 1000, 1200);
+    report_limit("  the slowest of five events reaches all", "ms sim", slowest_event_ms(c), fleet.is_metered ? NAN : 500);
 
     if (!fleet.is_metered) {
         limit_hubs(c, 10 * idle.hub);
@@ -179,7 +179,7 @@ static void outage(struct fleet fleet)
         calm_since_s = agrees && load < 2 ? calm_since_s : s + WINDOW_S;
     }
 
-    report_limit(calm_since_s < patience_s ? "  recovered after" : "  still not recovered after", "s", calm_since_s, goal_s);
+    report_limit(calm_since_s < patience_s ? "  recovered after" : "  still not recovered after", "s sim", calm_since_s, goal_s);
     report_value("  traffic in the end", "x idle", load);
     faults_destroy(faults);
     cluster_destroy(c);
@@ -241,9 +241,9 @@ static void report_detection(struct fleet fleet, bool takes_hub)
         slowest = fmax(slowest, seconds);
     }
 
-    report_value("  all know of the dead device after", "s", sum / runs);
+    report_value("  all know of the dead device after", "s sim", sum / runs);
     if (runs > 1) {
-        report_value("  in the slowest of five runs", "s", slowest);
+        report_value("  in the slowest of five runs", "s sim", slowest);
     }
 }
 

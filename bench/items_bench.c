@@ -113,7 +113,7 @@ static double send_and_ping(const struct agents *a)
     return (double)(clock_us() - began) / 1e6;
 }
 
-static void measure(unsigned count, unsigned mib, double most_s)
+static void measure(unsigned count, unsigned mib, double most)
 {
     struct agents a = {.count = count, .key = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=", .items = folder};
     double before_mib[AGENTS_MAX] = {0}, more_mib = 0, cpu_ms = 0, floor_s = 0;
@@ -139,8 +139,8 @@ static void measure(unsigned count, unsigned mib, double most_s)
     require(system("for n in \"$ITEMS\"/n*; do cmp \"$ITEMS/item\" \"$n/item\" || exit; done; rm -r \"$ITEMS\"") == 0, "verify the copies");
     snprintf(what, sizeof what, "%u MiB to %u agents", mib, count);
     report_ratio(what, "s", seconds, "writing the copies", floor_s, NAN);
-    if (!isnan(most_s)) {
-        report_limit("the same", "s", seconds, most_s);
+    if (!isnan(most)) {
+        report_work("the same", "s", seconds, most);
     }
     report_value("CPU time of all agents", "s", cpu_ms / 1e3);
     report_limit("largest growth of an agent's memory", "MiB", more_mib, 8);
@@ -149,7 +149,7 @@ static void measure(unsigned count, unsigned mib, double most_s)
 int main(int argc, char **argv)
 {
     struct report_flags flags = report_begin("items", argc, argv);
-    measure(flags.is_quick ? 10 : AGENTS_MAX, 64, 20);
+    measure(flags.is_quick ? 10 : AGENTS_MAX, 64, 12);
     if (!flags.is_quick) {
         measure(6, 1024, NAN);
     }

@@ -245,8 +245,8 @@ int main(int argc, char **argv)
     struct hearsay_node *node = node_with_members();
     struct hearsay_placement placement = {"role", "cache", "zone"};
     report_ratio("the owner of a key among 1,000 members", "us", lookup_us(node, NULL, 1), "1,000 hashes", hashing_us(), NAN);
-    report_limit("3 owners", "us", lookup_us(node, NULL, 3), 10);
-    report_limit("3 owners with a tag, over 3 sites", "us", lookup_us(node, &placement, 3), 10);
+    report_ratio("3 owners", "us", lookup_us(node, NULL, 3), "1,000 hashes", hashing_us(), 5);
+    report_ratio("3 owners with a tag, over 3 sites", "us", lookup_us(node, &placement, 3), "1,000 hashes", hashing_us(), 5);
     hearsay_destroy(node);
     return report_end();
 }

@@ -41,7 +41,7 @@ def mass() -> None:
         since_s = 3 + fault.get("for", 0)
         ours = simulate(nodes, since_s + goal_s + 4, {"at": 3, **fault}, world=world)
         theirs = simulate(nodes, since_s + (goal_s + 4 if "for" in fault else 60), {"at": 3, **fault}, world=world, config=MEMBERLIST)
-        row(what, "s", agreed_after(ours, since_s), "memberlist", agreed_after(theirs, since_s), limit=goal_s)
+        row(what, "s sim", agreed_after(ours, since_s), "memberlist", agreed_after(theirs, since_s), limit=goal_s)
         row("  wrong verdicts", "", ours["false_positives"], "memberlist", theirs["false_positives"], limit=0)
         if nodes == 2000:
             row("  the simulator's time on one core", "s", ours["cost"]["meeting_s"] + ours["cost"]["watching_s"], limit=120)
@@ -86,22 +86,22 @@ def simulated_changes() -> None:
     many, some = (201, 99) if IS_QUICK else (1000, 252)
     report = simulate(many, 10, {"at": 1, "fault": "crash", "nodes": 1})
     row(f"a crash among {many} simulated nodes, per node", "B", above_idle(report), limit=2000)
-    row("  known to all after", "s", max((death["last_s"] for death in report["deaths"] if death["seen"] == many - 1), default=math.inf), limit=1.3)
+    row("  known to all after", "s sim", max((death["last_s"] for death in report["deaths"] if death["seen"] == many - 1), default=math.inf), limit=1.3)
     report = simulate(many, 65, {"at": 1, "fault": "leave", "nodes": 10, "spacing": 6}, {"at": 4, "fault": "join", "nodes": 10, "spacing": 6})
     row(f"a replacement among {many}, per node", "B", above_idle(report) / 10, limit=2000)
     writes = {"at": 1, "fault": "write", "rate": 2, "bytes": 100}
-    row(f"the slowest write among {some}", "ms", slowest_ms(simulate(some, 15, writes), "write"), limit=50)
+    row(f"the slowest write among {some}", "ms sim", slowest_ms(simulate(some, 15, writes), "write"), limit=50)
     report = simulate(125, 6, {"at": 1, "fault": "event", "spacing": 0.004, "every": 0.5, "until": 2.99})
     row("250 events a second, per node and event", "B", above_idle(report) / len(report["events"]), limit=450)
     report = simulate(100, 45, {"at": 1, "fault": "crash", "nodes": "7-7", "for": 5, "keeps_disk": True}, {"at": 4, "fault": "event", "nodes": "1-1"},
                       {"at": 12, "fault": "event", "nodes": "1-1", "every": 1.37, "until": 40})
-    row("the slowest event after a member has restarted", "ms",
+    row("the slowest event after a member has restarted", "ms sim",
         max(1000 * event["all_s"] if event["all_s"] >= 0 else math.inf for event in report["events"] if event["at_s"] >= 12), limit=50)
     many -= many % 3
-    row(f"between three sites: {many} nodes at rest", "kB/s", crossing_kb(simulate(many, 15, world=SITES)), limit=20)
+    row(f"between three sites: {many} nodes at rest", "kB/s sim", crossing_kb(simulate(many, 15, world=SITES)), limit=20)
     report = simulate(many, 12, {"at": 1, "fault": "event", "nodes": 1, "every": 1, "until": 11}, world=SITES)
-    row("  with one event a second", "kB/s", crossing_kb(report), limit=25)
-    row(f"  {some} nodes with two writes a second", "kB/s", crossing_kb(simulate(some, 15, writes, world=SITES)), limit=40)
+    row("  with one event a second", "kB/s sim", crossing_kb(report), limit=25)
+    row(f"  {some} nodes with two writes a second", "kB/s sim", crossing_kb(simulate(some, 15, writes, world=SITES)), limit=40)
 
 
 class Cluster:

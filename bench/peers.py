@@ -200,7 +200,7 @@ def burst() -> None:
             time.sleep(3)  # the feeds of the last burst close
             floors.append(import_ms(servers, 2001 * i, 1))
             times.append(import_ms(servers, 2001 * i + 1, 2000))
-        row(f"2,000 keys reach {size} durable agents", "ms", median(times), "one key", median(floors), limit=500)
+        row(f"2,000 keys reach {size} durable agents", "ms", median(times), "one key", median(floors), most=10)
         for server in servers:
             server.process.kill()
 

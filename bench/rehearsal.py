@@ -29,6 +29,7 @@ def parse_flags() -> argparse.Namespace:
     parser.add_argument("--store", action="store_true", help="with the store, and three services on each agent")
     parser.add_argument("--restart-all", action="store_true", help="restart all agents in turn, not just ten")
     parser.add_argument("--quick", action="store_true", help="measure the idle cost sooner and for less time")
+    parser.add_argument("--untimed", action="store_true", help="judge only counts, bytes and virtual time")
     parser.add_argument("--format", choices=("table", "json"))
 
     flags = parser.parse_args(FLAGS.split())

@@ -94,7 +94,7 @@ static void measure_traffic(struct model tables[2], size_t differences, double b
     report_ratio(about(differences, "bytes"), "B", ours.bytes, "all keys", all.bytes, bytes_most / all.bytes);
     report_ratio(about(differences, "rows listed"), "1", listed, "all keys", ROWS, NAN);
     report_value(about(differences, "messages"), "1", ours.messages);
-    report_limit(about(differences, "longest step"), "ms", ours.longest_ms, 10);
+    report_work(about(differences, "longest step"), "ms", ours.longest_ms, 6);
 }
 
 static void measure_building(void)
@@ -107,7 +107,7 @@ static void measure_building(void)
     for (size_t i = 0; i < ROWS; i++) {
         CHECK(hearsay_sums_change(sums, rng_next(&rng), 0, i + 1) == HEARSAY_OK);
     }
-    report_limit("build the sums, in random order", "ms", repair_cpu_ms() - begun, 500);
+    report_work("build the sums, in random order", "ms", repair_cpu_ms() - begun, 150);
     hearsay_sums_destroy(sums);
 }
 

@@ -164,7 +164,7 @@ static void measure_meeting(struct replica *a, struct replica *b, size_t rows)
     uint64_t equal_at = clock_us();
     CHECK(select_rows(a, POSITIONS, rows, NULL) == rows + DIFFERENCES && select_rows(b, POSITIONS, rows, NULL) == rows + DIFFERENCES);
     double all_ms = (double)(clock_us() - equal_at) / 1000;
-    report_ratio("SQLite: wall time from join to equal", "ms", (double)(equal_at - begun) / 1000, "all keys", all_ms, 1000 / all_ms);
+    report_ratio("SQLite: wall time from join to equal", "ms", (double)(equal_at - begun) / 1000, "all keys", all_ms, 2);
     report_limit("SQLite: bytes without the rows", "B", (double)(stats(a).bytes_out + stats(b).bytes_out), 26e3);
     report_limit("memory of a node with the set", "MiB", (double)a->bytes_most / (1 << 20), 4);
 }
@@ -177,7 +177,7 @@ static void measure_changes(struct replica *r)
     for (uint64_t i = 0; i < CHANGES; i++) {
         CHECK(hearsay_uv_set_change(r->set, rng_next(&rng) >> 1, 1, 2, hearsay_uv_set_moment(r->set)) == HEARSAY_OK);
     }
-    report_limit("take a moment and report a change", "us", (repair_cpu_ms() - begun) * 1000 / CHANGES, 1);
+    report_work("take a moment and report a change", "ns", (repair_cpu_ms() - begun) * 1e6 / CHANGES, 400);
     report_limit("memory in a burst of changes", "MiB", (double)r->bytes_most / (1 << 20), 4);
 }
 

@@ -77,25 +77,25 @@ static struct crowd start_crowd(enum agents_kind kind, unsigned count, double pa
     return crowd;
 }
 
-static struct crowd crowd_rows(unsigned count, double most_s, double most_cpu_s)
+static struct crowd crowd_rows(unsigned count, double most, double most_cpu)
 {
     struct crowd ours = start_crowd(AGENTS_HEARSAY, count, 120);
     char what[64];
     snprintf(what, sizeof what, "%u agents start at once: all know all", count);
-    report_limit(what, "s", ours.met == count ? ours.seconds : INFINITY, most_s);
+    report_work(what, "s", ours.met == count ? ours.seconds : INFINITY, most);
     snprintf(what, sizeof what, "CPU of %u agents until then", count);
-    report_limit(what, "s", ours.cpu_s, most_cpu_s);
+    report_work(what, "s", ours.cpu_s, most_cpu);
     return ours;
 }
 
 static void crowds(bool is_quick)
 {
     unsigned few = is_quick ? 10 : 100, some = is_quick ? 30 : 300, many = is_quick ? 100 : 1000;
-    struct crowd small = crowd_rows(few, is_quick ? 2 : 3, is_quick ? 0.2 : 1.4);
+    struct crowd small = crowd_rows(few, is_quick ? 1.2 : 1.8, is_quick ? 0.12 : 0.85);
     struct crowd theirs = start_crowd(AGENTS_SERF, few, 60);
     report_ratio("CPU of the fewest until all know all", "s", small.cpu_s, "serf", theirs.cpu_s, 1);
-    (void)crowd_rows(some, 3, is_quick ? 0.4 : 4);
-    struct crowd large = crowd_rows(many, is_quick ? 3 : 10, is_quick ? 1.4 : 15);
+    (void)crowd_rows(some, 1.8, is_quick ? 0.24 : 2.4);
+    struct crowd large = crowd_rows(many, is_quick ? 1.8 : 6, is_quick ? 0.85 : 9);
     report_ratio("idle: CPU of an agent per second", "ms", small.idle_ms, "serf", theirs.idle_ms, 0.1);
     report_ratio("idle, of the most, beside the fewest", "ms", large.idle_ms, "fewest", small.idle_ms, 1.1);
 }
@@ -149,7 +149,7 @@ static void simulations(bool is_quick)
         close(file);
     }
     snprintf(flags, sizeof flags, "--nodes %u --duration 40 --scenario %s", nodes, scenario);
-    report_limit("an event reaches all while a seventh restarts", "s", simulate(flags, reach, values, 1), 1);
+    report_limit("an event reaches all while a seventh restarts", "s sim", simulate(flags, reach, values, 1), 1);
     unlink(scenario);
     copies_row(500);
     copies_row(1000);
@@ -158,8 +158,8 @@ static void simulations(bool is_quick)
     snprintf(flags, sizeof flags, "--nodes %u --duration 60", is_quick ? 1000 : 10000);
     (void)simulate(flags, costs, values, 3);
     report_value("simulated nodes", "", is_quick ? 1000 : 10000);
-    report_limit("until all have the list", "s", values[2], 20);
-    report_limit("one second of theirs takes", "s", 1 / values[0], 1.0 / 8);
+    report_limit("until all have the list", "s sim", values[2], 20);
+    report_work("one second of theirs takes", "ms", 1000 / values[0], 75);
     report_limit("memory for them", "GiB", values[1] / (1 << 30), is_quick ? 0.3 : 2);
 }
 

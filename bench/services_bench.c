@@ -205,10 +205,9 @@ static void lookups(bool is_quick)
         hearsay_services_update(services);
         report_value(one ? "10,000 instances of one service are read in" : "10,000 instances of 100 services are read in", "ms",
                      (double)(clock_ns() - begun) / 1e6);
-        report_limit(one ? "16 of 10,000 healthy instances of one service" : "16 healthy instances of one of 100 services", "us",
-                     look_up(services, names, 16, times), 50);
-        report_limit(one ? "the first of 10,000" : "all 100 of one of 100 services", "us", look_up(services, names, one ? 1 : 100, times),
-                     50);
+        report_work(one ? "16 of 10,000 healthy instances of one service" : "16 healthy instances of one of 100 services", "us",
+                    look_up(services, names, 16, times), 30);
+        report_work(one ? "the first of 10,000" : "all 100 of one of 100 services", "us", look_up(services, names, one ? 1 : 100, times), 30);
         struct hearsay_services_stats stats;
         struct hearsay_store_stats store;
         hearsay_services_get_stats(services, &stats);

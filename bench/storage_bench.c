@@ -74,7 +74,7 @@ static uint64_t write_floor(unsigned batch, uint8_t *room)
     return clock_ns() - start;
 }
 
-static void compare(unsigned batch, double seconds, double least)
+static void compare(unsigned batch, double seconds, double most)
 {
     uint64_t ours = 0, floor_ns = 0, rounds = 0, end = clock_seconds(seconds);
     uint8_t *room = malloc((size_t)batch * ENTRY_BYTES);
@@ -88,7 +88,7 @@ static void compare(unsigned batch, double seconds, double least)
     snprintf(what, sizeof what, "time per durable %s, batches of %u", has_new_keys ? "new key" : "overwrite", batch);
     report_ratio(what, "us", (double)ours / puts / 1e3, "append+fdatasync", (double)floor_ns / puts / 1e3, NAN);
     snprintf(what, sizeof what, "the same, at %.0f puts per second", puts / ((double)ours / 1e9));
-    report_limit(what, "us", (double)ours / puts / 1e3, 1e6 / least);
+    report_work(what, "us", (double)ours / puts / 1e3, most);
     free(room);
 }
 
@@ -114,7 +114,7 @@ int main(int argc, char **argv)
     for (unsigned i = 0; i < 8; i++) {
         has_new_keys = i >= 4;
         report_progress("writing");
-        compare(batches[i % 4], seconds, batches[i % 4] >= 1000 ? 20000 : 1);
+        compare(batches[i % 4], seconds, batches[i % 4] >= 1000 ? 30 : NAN);
     }
     storage_close(storage);
     close(plain);

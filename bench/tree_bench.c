@@ -188,7 +188,7 @@ static void measure_tree(struct store *s, uint64_t keys)
     }
     report_value("tree: a write of one in a million keys, in its turn", "ns", write);
     report_value("tree: a write, when its second is sealed", "ns", seal / ROUNDS);
-    report_limit("tree: a write, both, without the hash of the entry", "ns", cached_ns(s, &rng), 30);
+    report_work("tree: a write, both, without the hash of the entry", "ns", cached_ns(s, &rng), 18);
     report_value("tree: a write of a key written 200 times a second, both", "ns", hot + hot_seal / ROUNDS);
 }
 

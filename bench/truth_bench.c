@@ -515,7 +515,8 @@ static void follow_advice(const struct need *need, unsigned seconds)
     snprintf(text, sizeof text, "advice: %u agents, %u writes/s, %s", a.count, need->rate, json_string_value(json_object_get(best, "mode")));
     report_agreement(text, "bytes/s", number(best, "total_bytes_per_s"), "agents", sent, QUARTER);
     snprintf(text, sizeof text, "of %u writes, later than %u ms", end - first, need->within_ms);
-    report_limit(text, "", late, ceil((end - first) * 0.01 + 3 * sqrt((end - first) * 0.01))); /* one in a hundred, and chance */
+    double most = ceil((end - first) * 0.01 + 3 * sqrt((end - first) * 0.01)); /* one in a hundred, and chance */
+    report_limit(text, "%", 100.0 * late / (end - first), 100 * most / (end - first));
     for (unsigned i = 0; i < a.count; i++) {
         rpc_close(&others[i]);
     }

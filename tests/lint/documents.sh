@@ -58,7 +58,7 @@ done
 for command in $(echo "$help" | sed -n 's/^  \([a-z-]*\) .*/\1/p'); do
     grep -q -e "^$command)\|^$command |" dev || complain "./dev help speaks of $command, which is not there"
 done
-benchmarks="$(sed -n 's/^all=.\(.*\).$/\1/p' bench/run.sh | xargs) switch blocked-udp"
+benchmarks="$(sed -n 's/^all=.\(.*\).$/\1/p' bench/run.sh | xargs)"
 for name in $(grep -oh '\./dev bench [a-z -]*' $pages | sed 's/.* bench //;s/--.*//'); do
     echo " $benchmarks " | grep -q -F -e " $name " || complain "no such benchmark: ./dev bench $name"
 done
