@@ -22,16 +22,16 @@ static json_t *read_stats(struct hearsay_bytes object)
         struct hearsay_bytes name = msgpack_get_raw(&r);
         json_t *group = json_object();
         uint32_t count = msgpack_get_map(&r);
-        char key[128];
         for (uint32_t i = 0; i < count && !r.is_bad; i++) {
             struct hearsay_bytes k = msgpack_get_raw(&r), v = msgpack_get_raw(&r);
-            char *value = plain_copy(v);
-            plain_into(key, sizeof key, k);
-            json_object_set_new(group, key, json_string(value == NULL ? "" : value));
+            char *key = plain_copy(k), *value = plain_copy(v);
+            json_object_set_new(group, key, json_string(value));
+            free(key);
             free(value);
         }
-        plain_into(key, sizeof key, name);
-        json_object_set_new(root, key, group);
+        char *title = plain_copy(name);
+        json_object_set_new(root, title, group);
+        free(title);
     }
     if (r.is_bad) {
         json_decref(root);

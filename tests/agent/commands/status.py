@@ -59,4 +59,11 @@ def a_problem_of_another_member_names_it(stage: Stage) -> None:
     within("a names itself", lambda: "a refused traffic from" in json.dumps(a.get("/v1/problems")))
 
 
-play_side_by_side([ready_is_about_this_agent_only, one_failed_event_handler_is_a_note, a_problem_of_another_member_names_it])
+def info_keeps_long_tags_apart(stage: Stage) -> None:
+    tags = {"k" * 150 + ending: ending for ending in "ab"}
+    a = Agent(stage, "a", 1, *(f"--tag={key}={value}" for key, value in tags.items())).start()
+    assert json.loads(a.run("info", "--format", "json"))["tags"] == tags
+
+
+play_side_by_side([ready_is_about_this_agent_only, one_failed_event_handler_is_a_note, a_problem_of_another_member_names_it,
+                   info_keeps_long_tags_apart])
