@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "../lib/loop.h"
+#include "agent/handlers/backlog_rules.h"
 #include "agent/handlers/handlers.h"
 
 #include <errno.h>
@@ -337,6 +338,102 @@ static void scripts_see_every_history_of_members_in_its_order(void **state)
     }
 }
 
+/* ---- a handler that falls behind, in seconds of made-up time ---- */
+
+struct load {
+    unsigned batch;                 /* events at the start */
+    unsigned burst, every_s, for_s; /* further ones */
+    unsigned first_run_s, run_s;
+};
+
+struct lateness {
+    unsigned first_s, last_s, seconds; /* 0: never */
+};
+
+static struct lateness lateness_under(struct load load)
+{
+    static unsigned sent_s[10000];
+    struct backlog backlog = {0};
+    struct lateness late = {0};
+    unsigned sent = 0, taken = 0, ends_s = 0;
+    uint64_t late_until = 0;
+
+    for (unsigned s = 0; s < 1800; s++) {
+        uint64_t now = 1000 * (uint64_t)s;
+        unsigned coming = (s == 0 ? load.batch : 0) + (s < load.for_s && s % load.every_s == 0 ? load.burst : 0);
+        for (; coming > 0; coming--) {
+            sent_s[sent++] = s;
+        }
+
+        if (s > 0 && s == ends_s) {
+            uint64_t for_ms = backlog_rules_judge(&backlog, now, sent - taken, taken == sent ? 0 : now - 1000 * (uint64_t)sent_s[taken]);
+            late_until = for_ms > 0 ? now + for_ms : late_until;
+        }
+        if (s >= ends_s && taken < sent) {
+            ends_s = s + (taken == 0 ? load.first_run_s : load.run_s);
+            taken++;
+        }
+
+        if (now < late_until) {
+            late = (struct lateness){late.seconds == 0 ? s : late.first_s, s, late.seconds + 1};
+        }
+    }
+    return late;
+}
+
+static void a_handler_is_late_while_its_queue_keeps_growing(void **state)
+{
+    (void)state;
+    struct lateness steady = lateness_under((struct load){0, 1, 1, 300, 10, 10});
+    assert_in_range(steady.first_s, 60, 80);
+    assert_in_range(steady.last_s, 300, 350); /* although it needs another 45 minutes */
+    assert_int_equal(steady.seconds, steady.last_s - steady.first_s + 1);
+
+    struct lateness bursts = lateness_under((struct load){0, 30, 60, 1800, 5, 5});
+    assert_in_range(bursts.first_s, 60, 240);
+    assert_int_equal(bursts.seconds, 1800 - bursts.first_s);
+
+    struct lateness long_runs = lateness_under((struct load){0, 1, 20, 1800, 100, 100});
+    assert_in_range(long_runs.first_s, 60, 400);
+    assert_int_equal(long_runs.seconds, 1800 - long_runs.first_s);
+}
+
+static void a_batch_and_a_long_run_make_no_handler_late(void **state)
+{
+    (void)state;
+    static const struct load harmless[] = {
+        {500, 0, 1, 0, 3, 3},     /* one batch */
+        {0, 5, 1, 45, 3, 3},      /* one that takes a while to send */
+        {0, 200, 40, 80, 3, 3},   /* two */
+        {300, 1, 5, 1800, 3, 3},  /* a queue that shrinks while events keep coming */
+        {0, 1, 5, 1800, 600, 1},  /* a long deploy */
+        {0, 1, 1, 1800, 1800, 1}, /* a hang */
+        {0, 50, 200, 1800, 3, 3}, /* batches that are done in time */
+    };
+
+    for (size_t i = 0; i < sizeof harmless / sizeof harmless[0]; i++) {
+        assert_int_equal(lateness_under(harmless[i]).seconds, 0);
+    }
+}
+
+static void an_old_batch_hides_no_growth(void **state)
+{
+    (void)state;
+    struct backlog backlog = {0};
+    uint64_t now = 0;
+    for (uint32_t waiting = 1000; waiting > 100; waiting -= 20) {
+        now += 20000;
+        assert_int_equal(backlog_rules_judge(&backlog, now, waiting, now), 0);
+    }
+
+    uint32_t waiting = 100;
+    while (backlog_rules_judge(&backlog, now, waiting, now) == 0) {
+        now += 20000;
+        waiting += 5;
+    }
+    assert_in_range(waiting, 100, 200);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -349,6 +446,9 @@ int main(void)
         WITH_LOOP(only_a_good_end_answers_a_query),
         WITH_LOOP(a_wrong_list_changes_nothing),
         WITH_LOOP(what_waits_and_runs_is_forgotten_in_the_end),
+        cmocka_unit_test(a_handler_is_late_while_its_queue_keeps_growing),
+        cmocka_unit_test(a_batch_and_a_long_run_make_no_handler_late),
+        cmocka_unit_test(an_old_batch_hides_no_growth),
     };
     signal(SIGPIPE, SIG_IGN); /* as the agent does: a script need not read its input */
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -137,6 +137,7 @@ void evidence_read(struct evidence *e, const char *member, const json_t *documen
     read_notes(e, observer, FACT_WATCH_FAILED, json_object_get(document, "failed_watches"), written_ms);
     read_notes(e, observer, FACT_HANDLER_TIMEOUT, json_object_get(document, "timed_out_handlers"), written_ms);
     read_notes(e, observer, FACT_HANDLER_FAILED, json_object_get(document, "failed_handlers"), written_ms);
+    read_notes(e, observer, FACT_HANDLER_BUSY, json_object_get(document, "busy_handlers"), written_ms);
     read_refused_leavers(e, json_object_get(document, "refused_leavers"), written_ms);
     read_removals(e, observer, json_object_get(document, "removed"), written_ms);
 

@@ -243,6 +243,7 @@ const struct incident_rule incident_rules[] = {
     {"orphan", .of_facts = find_notes, CAUSE_ORPHAN, FACTS(ORPHAN)},
     {"handler-timeout", .of_facts = find_notes, CAUSE_HANDLER_TIMEOUT, FACTS(HANDLER_TIMEOUT)},
     {"handler-failed", .of_facts = find_notes, CAUSE_HANDLER_FAILED, FACTS(HANDLER_FAILED)},
+    {"handler-busy", .of_facts = find_notes, CAUSE_HANDLER_BUSY, FACTS(HANDLER_BUSY)},
 
     {"past", .of_member = rule_past},
     {"healed-cuts", .of_cluster = find_healed_cuts},

@@ -56,6 +56,7 @@ enum cause {
     CAUSE_ORPHAN,
     CAUSE_HANDLER_TIMEOUT,
     CAUSE_HANDLER_FAILED,
+    CAUSE_HANDLER_BUSY,
     /* These are over. */
     CAUSE_MOVED,
     CAUSE_RESTARTED,
