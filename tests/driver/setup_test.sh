@@ -4,6 +4,7 @@
 # What ./dev setup installs starts no daemons: setup_test.sh INSTALL. In a container with a systemd and a package archive of its own, packages with a
 # daemon are installed; as Debian does it, as packaging/install.sh does it, where that fails, and where the machine has a policy of its own.
 # It removes no package, and leaves the user's own server alone. Skips itself where no container can be booted or there is no apt-get.
+# Runs without: haproxy prometheus
 . "$(dirname "$0")/container.sh"
 install=$1
 
