@@ -18,7 +18,7 @@ packages() { # 1 or 2
     tr '\n' ' ' <$file | sed 's/\\//g; s/--no-install-recommends/\n&/g' | sed -n "$(($1 + 1))s/--no-install-recommends\\([^&]*\\)&&.*/\\1/p" | tr -s ' ' '\n' | grep .
 }
 [ "$(grep -c '^ARG [A-Z]*=debian:12' $file)" -eq 2 ] || complain 'it builds and runs on Debian 12 unless told otherwise'
-for package in $(sed -n '/^Build-Depends:/,/^[A-Z]/p' packaging/debian/control | grep -o '[a-z0-9-]*-dev'); do
+for package in $(sed -n '/^Build-Depends:/,/^[A-Z]/p' packaging/debian/control | sed 's/|[^,]*//g' | grep -o '[a-z0-9-]*-dev'); do
     packages 1 | grep -qx -- "$package" || complain "the build needs $package, which the image does not install"
 done
 [ "$(packages 1 | wc -l)" -ge 12 ] && [ "$(packages 2 | wc -l)" -ge 6 ] || complain "the packages could not be read: $(packages 1) / $(packages 2)"

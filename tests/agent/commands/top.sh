@@ -64,6 +64,7 @@ not "$HEARSAY" top --once --rpc-addr "$net.9:7373" 2>"$work/err" || fail "nobody
 grep -q "$net.9" "$work/err" || fail "$(cat "$work/err")"
 
 # in a terminal: a filter is typed, then it ends by q
+export SHELL=/bin/sh # script would take the user's, which may be nologin
 if script -qc true /dev/null >/dev/null 2>&1; then # a chroot may have no terminals to give
     keys() { # once it shows something
         within "a screen" grep -q 'LAST EVENT' "$work/typescript"
