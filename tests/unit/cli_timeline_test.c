@@ -142,6 +142,21 @@ static void a_probe_that_fails_in_another_way_is_new_evidence(void **state)
     assert_told(1, "TCP refused");
 }
 
+static void an_observer_suspects_before_its_own_verdict(void **state)
+{
+    (void)state;
+    begin("n");
+    ADD(1, 5000, "member-failed", "refused");
+    for (unsigned n = 2; n < 20; n++) {
+        ADD(n, 5000, "member-suspect", "declared-dead");
+        ADD(n, 5000, "member-failed", "refused");
+    }
+    tell(UNWRAPPED);
+
+    assert_told(3, "\n");
+    assert_true(strstr(out.data, "suspected") < strstr(out.data, "(also"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -149,6 +164,7 @@ int main(void)
         cmocka_unit_test(long_names_fit_too),
         cmocka_unit_test(each_trouble_has_its_own_entries_and_the_oldest_give_way),
         cmocka_unit_test(a_probe_that_fails_in_another_way_is_new_evidence),
+        cmocka_unit_test(an_observer_suspects_before_its_own_verdict),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -101,6 +101,11 @@ static struct entry *find_entry(const struct timeline *t, enum kind kind, const 
             bool happened_again = kind == KIND_NEWS && json_object_get(e->names, one->observer) != NULL;
             return is_open && !happened_again ? e : NULL;
         }
+
+        bool is_own_suspicion = is(e->first->record.event, "member-suspect") && json_object_get(e->names, one->observer) != NULL;
+        if (is_own_suspicion && is(one->record.event, "member-failed")) {
+            return NULL; /* an earlier entry would show the verdict before its suspicion */
+        }
     }
     return NULL;
 }
