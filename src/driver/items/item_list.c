@@ -14,6 +14,21 @@ struct item_sum {
     uint64_t bytes, count;
 };
 
+static uint32_t hash_name(const char *name)
+{
+    return (uint32_t)bytes_hash(bytes_of_string(name), 0);
+}
+
+static bool is_named(const struct item_record *r, const char *name, uint32_t hash)
+{
+    return r->name_hash == hash && strcmp(r->manifest.name, name) == 0;
+}
+
+static bool is_same_name(const struct item_record *r, const struct item_record *other)
+{
+    return is_named(r, other->manifest.name, other->name_hash);
+}
+
 static void free_item_record(struct item_record *r)
 {
     item_record_set_text(&r->problem, "");
@@ -31,7 +46,8 @@ void item_list_deinit(struct item_list *l)
 struct item_record *item_list_find_start(const struct item_list *l, const char *digits)
 {
     for (size_t i = 0, size = strlen(digits); i < l->count; i++) {
-        if (strncmp(l->records[i]->manifest.id, digits, size) == 0) {
+        const char *id = l->records[i]->manifest.id;
+        if ((size == 0 || id[0] == digits[0]) && strncmp(id, digits, size) == 0) {
             return l->records[i];
         }
     }
@@ -48,6 +64,7 @@ struct item_record *item_list_enter(struct item_list *l, const struct manifest *
     struct item_record *r = item_list_find(l, m->id);
     if (r != NULL) {
         r->manifest = *m; /* no hash covers a notice */
+        r->name_hash = hash_name(m->name);
         return r;
     }
 
@@ -63,6 +80,7 @@ struct item_record *item_list_enter(struct item_list *l, const struct manifest *
     }
 
     *r = (struct item_record){.manifest = *m, .stage = STAGE_DROPPED, .memory = MEMORY_NONE, .install = INSTALL_IDLE};
+    r->name_hash = hash_name(m->name);
     item_record_set_text(&r->problem, "");
     item_record_set_text(&r->failure, "");
 
@@ -77,7 +95,7 @@ struct item_record *item_list_enter(struct item_list *l, const struct manifest *
 
 static bool is_later_version(const struct item_record *newer, const struct item_record *older)
 {
-    return manifest_is_newer(&newer->manifest, &older->manifest) && strcmp(newer->manifest.name, older->manifest.name) == 0;
+    return is_same_name(newer, older) && manifest_is_newer(&newer->manifest, &older->manifest);
 }
 
 static bool covers(const struct item_record *newer, const struct item_record *older)
@@ -114,6 +132,17 @@ unsigned item_list_effects(const struct item_list *l, const struct item_record *
     return effects;
 }
 
+const char *item_list_holder(const struct item_list *l, const struct item_record *r)
+{
+    for (size_t i = 0; i < l->count; i++) {
+        const struct item_record *other = l->records[i];
+        if (other != r && other->memory == MEMORY_PUBLISHED && item_record_has_files(other) && is_same_name(other, r)) {
+            return other->manifest.id;
+        }
+    }
+    return "";
+}
+
 bool item_list_is_expired(const struct item_list *l, const struct item_record *r, uint64_t now_ms)
 {
     const struct manifest *m = &r->manifest;
@@ -137,10 +166,11 @@ bool item_list_is_ahead(const struct item_list *l, const struct item_record *r, 
 
 uint64_t item_list_last_ms(const struct item_list *l, const char *name, uint64_t now_ms)
 {
+    uint32_t hash = hash_name(name);
     for (size_t i = 0; i < l->count; i++) {
         const struct item_record *r = l->records[i];
         uint64_t ahead_max_ms = r->stage == STAGE_REJECTED ? ITEM_AHEAD_MAX_MS : DATE_AHEAD_MAX_MS;
-        if (strcmp(r->manifest.name, name) == 0 && (r->memory == MEMORY_PUBLISHED || r->manifest.sent_ms <= now_ms + ahead_max_ms)) {
+        if (is_named(r, name, hash) && (r->memory == MEMORY_PUBLISHED || r->manifest.sent_ms <= now_ms + ahead_max_ms)) {
             return r->manifest.sent_ms;
         }
     }
@@ -156,8 +186,9 @@ static bool is_or_replaces_kept(const struct item_record *r)
 
 bool item_list_was_kept(const struct item_list *l, const char *name)
 {
+    uint32_t hash = hash_name(name);
     for (size_t i = 0; i < l->count; i++) {
-        if (strcmp(l->records[i]->manifest.name, name) == 0 && is_or_replaces_kept(l->records[i])) {
+        if (is_named(l->records[i], name, hash) && is_or_replaces_kept(l->records[i])) {
             return true;
         }
     }
@@ -167,9 +198,10 @@ bool item_list_was_kept(const struct item_list *l, const char *name)
 bool item_list_mark_replacements(struct item_list *l, const char *name)
 {
     bool follows_kept = false, has_added = false;
+    uint32_t hash = hash_name(name);
     for (size_t i = l->count; i-- > 0;) {
         struct item_record *r = l->records[i];
-        if (strcmp(r->manifest.name, name) != 0) {
+        if (!is_named(r, name, hash)) {
             continue;
         }
 
@@ -239,7 +271,7 @@ static uint64_t rank_ms(const struct item_record *r)
 static bool outranks(const struct item_record *r, const struct item_record *other)
 {
     bool keeps = manifest_has(&r->manifest, MANIFEST_KEEPS);
-    if (strcmp(r->manifest.name, other->manifest.name) == 0) {
+    if (is_same_name(r, other)) {
         return is_later_version(r, other) && (!r->is_for_others || (other->is_for_others && covers(r, other)));
     }
     if (r->is_for_others && r->stage < STAGE_ACCEPTED) {
@@ -271,12 +303,25 @@ static enum victim_class class_of_victim(const struct item_record *r, const stru
     return manifest_has(&other->manifest, MANIFEST_KEEPS) ? VICTIM_KEPT : VICTIM_OLDER;
 }
 
+/* All items with files, and r. */
+static struct item_sum sum_with(const struct item_list *l, const struct item_record *r)
+{
+    struct item_sum sum = {r->manifest.size, 1};
+    for (size_t i = 0; i < l->count; i++) {
+        add_to_sum(&sum, l->records[i], l->records[i] != r && item_record_has_files(l->records[i]));
+    }
+    return sum;
+}
+
 const char *item_list_refusal(const struct item_list *l, const struct item_record *r, uint64_t now_ms, bool *is_for_now)
 {
     struct item_sum all = {r->manifest.size, 1}, staying = all, lasting = all, unfinished = all;
     *is_for_now = false;
     if (r->manifest.size > l->bytes_max) {
         return "it is larger than items_max_mib: raise that limit";
+    }
+    if (sum_fits(l, sum_with(l, r), 1)) {
+        return NULL;
     }
 
     for (size_t i = 0; i < l->count; i++) {
@@ -301,11 +346,7 @@ const char *item_list_refusal(const struct item_list *l, const struct item_recor
 /* Of the items that would have to go in turn, the last goes first: it may make the others unnecessary. */
 struct item_record *item_list_victim(const struct item_list *l, const struct item_record *r, uint64_t now_ms)
 {
-    struct item_sum rest = {r->manifest.size, 1};
-    for (size_t i = 0; i < l->count; i++) {
-        add_to_sum(&rest, l->records[i], l->records[i] != r && item_record_has_files(l->records[i]));
-    }
-
+    struct item_sum rest = sum_with(l, r);
     for (enum victim_class kind = VICTIM_STALLED; kind < VICTIM_INSTALLING && !sum_fits(l, rest, 1); kind++) {
         for (size_t i = l->count; i-- > 0;) {
             struct item_record *other = l->records[i];

@@ -38,6 +38,8 @@ unsigned item_record_effects(const struct item_record *newer, const struct item_
 bool item_record_outdates(const struct item_record *newer, const struct item_record *older);
 /* The effects of all versions on r. */
 unsigned item_list_effects(const struct item_list *l, const struct item_record *r);
+/* The id of the newest other version of r's name that is published and has files, or "". */
+const char *item_list_holder(const struct item_list *l, const struct item_record *r);
 bool item_list_is_expired(const struct item_list *l, const struct item_record *r, uint64_t now_ms);
 /* True if the item would replace a published one only because it is dated ahead. */
 bool item_list_is_ahead(const struct item_list *l, const struct item_record *r, uint64_t now_ms);

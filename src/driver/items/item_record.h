@@ -50,6 +50,7 @@ enum item_step {
 
 struct item_record {
     struct manifest manifest;
+    uint32_t name_hash; /* item_list.c compares this first, since each new version looks through all records for its name */
     enum item_state stage, memory, install;
     bool is_for_others; /* this node passes it on without publishing it: its tags do not match, or a newer version is for this node */
     bool replaces_kept; /* MANIFEST_REPLACES_KEPT applies, even if the sender did not know that */

@@ -85,7 +85,9 @@ struct hearsay_item item_describe(const struct item_host *h, const struct item_r
         [STAGE_CHECKING] = HEARSAY_ITEM_IS_CHECKING, [STAGE_KEPT] = HEARSAY_ITEM_IS_KEPT};
 
     const struct manifest *m = &r->manifest;
-    uint64_t stored = (uint64_t)hearsay_item_pieces(h->uv->door.node, m->id) * HEARSAY_PIECE_BYTES;
+    bool is_settled = r->stage == STAGE_KEPT || r->stage == STAGE_OBSOLETE; /* most are, and asking the node takes longest */
+    uint64_t stored =
+        is_settled ? (r->stage == STAGE_KEPT ? m->size : 0) : (uint64_t)hearsay_item_pieces(h->uv->door.node, m->id) * HEARSAY_PIECE_BYTES;
     struct hearsay_item item = {m->id,      m->name,         m->from, r->problem, m->size, stored < m->size ? stored : m->size,
                                 m->sent_ms, states[r->stage]};
 
