@@ -17,6 +17,9 @@ void text_json_as(struct text *t, struct hearsay_bytes string, bool is_short);
 void text_json_control(struct text *t, uint8_t c, bool is_short);
 /* Appends JSON to a struct text, and escapes DEL and U+0080..U+009F, which jansson does not. It suits json_dump_callback. */
 int text_json_pass(const char *json, size_t size, void *text);
+/* Appends JSON from a careless writer so that jansson can read its strings. Control characters in them are escaped. Half a surrogate pair,
+ * and a byte that is not UTF-8, become U+FFFD. */
+void text_json_mend(struct text *t, struct hearsay_bytes json);
 /* Replaces control characters that are not in `allowed`, and bytes that are not UTF-8, in place. The length stays. */
 void text_tame(char *string, const char *allowed);
 /* The last argument of a command. It is quoted only if necessary, with $'…' for what a terminal cannot show, and follows -- if it looks

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
  * JSON as files have it: parsed, and then every value's line is within the text; or refused with one line that names the file.
+ * Mending changes nothing that was valid.
  */
 #include "fuzz.h"
 
+#include "common/escape.h"
 #include "common/input/document.h"
 
 #include <string.h>
@@ -31,6 +33,18 @@ static void look_up(const struct document *d, const json_t *value, const struct 
     }
 }
 
+static void check_mending(const uint8_t *data, size_t size)
+{
+    struct text mended = {0};
+    text_puts(&mended, "");
+    text_json_mend(&mended, bytes_of(data, size));
+
+    json_t *valid = document_load_request(data, size, JSON_ALLOW_NUL, NULL);
+    FUZZ_CHECK(valid == NULL || bytes_equal(text_bytes(&mended), bytes_of(data, size)));
+    json_decref(valid);
+    text_deinit(&mended);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct document d;
@@ -38,6 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size > 2000) {
         return 0; /* looking up every line takes quadratic time */
     }
+    check_mending(data, size);
     if (!document_parse(&d, "x.json", (const char *)data, size, 0, error, sizeof error)) {
         FUZZ_CHECK(strncmp(error, "x.json:", 7) == 0 && strchr(error, '\n') == NULL);
         return 0;

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * The shortcuts of the JSON writer give the same bytes as the slow and obvious way.
+ * The shortcuts of the JSON writer give the same bytes as the slow and obvious way. Mended JSON can be read.
  */
 #include "property.h"
 
 #include "common/escape.h"
 #include "common/rpc/json.h"
+
+#include <jansson.h>
 
 static void expect_same(struct text *written, struct text *expected)
 {
@@ -62,6 +64,44 @@ static void formatted_text_of_any_length_is_whole(struct rng *rng)
     expect_same(&written, &expected);
 }
 
+static void any_bytes_in_a_string_are_mended(struct rng *rng)
+{
+    static const struct piece {
+        const char *raw, *meant;
+    } pieces[] = {
+        {"plain", "plain"},
+        {"\\\"", "\""},
+        {"\\\\", "\\"},
+        {"\\\\ud800", "\\ud800"},
+        {"\n", "\n"},
+        {"\xc3\xa4", "\xc3\xa4"},
+        {"\xff", "\xef\xbf\xbd"},
+        {"\\ud83d\\uDE00", "\xf0\x9f\x98\x80"},
+        {"\\uD800-", "\xef\xbf\xbd-"},
+        {"\\udfff", "\xef\xbf\xbd"},
+    };
+    struct text raw = {0}, mended = {0}, expected = {0};
+    text_puts(&raw, "\n\"");
+    text_puts(&expected, "");
+    for (uint64_t count = rng_below(rng, 8); count > 0; count--) {
+        struct piece piece = PICK(rng, pieces);
+        text_puts(&raw, piece.raw);
+        text_puts(&expected, piece.meant);
+    }
+    text_puts(&raw, "\"\n");
+
+    text_json_mend(&mended, text_bytes(&raw));
+    json_t *string = json_loads(mended.data, JSON_DECODE_ANY, NULL);
+    HOLDS(string != NULL && strcmp(json_string_value(string), expected.data) == 0, "%s became %s", raw.data, mended.data);
+
+    text_clear(&mended);
+    text_json_mend(&mended, bytes_of(raw.data, rng_below(rng, raw.size))); /* a cut one only has to end */
+    json_decref(string);
+    text_deinit(&raw);
+    text_deinit(&mended);
+    text_deinit(&expected);
+}
+
 int main(int argc, char **argv)
 {
     static const struct property properties[] = {
@@ -69,6 +109,7 @@ int main(int argc, char **argv)
         {"numbers and bytes are as printf and the keys' encoder write them",
          numbers_and_bytes_are_as_printf_and_the_keys_encoder_write_them},
         {"formatted text of any length is whole", formatted_text_of_any_length_is_whole},
+        {"any bytes in a string are mended", any_bytes_in_a_string_are_mended},
     };
     return property_main(argc, argv, properties, sizeof properties / sizeof properties[0]);
 }

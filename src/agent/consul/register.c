@@ -6,6 +6,7 @@
 #include "agent/consul/routes.h"
 
 #include "agent/services/own.h"
+#include "common/escape.h"
 
 #define KEEP_MS 30000
 #define NO_REASON(what) "Maintenance mode is enabled for this " what ", but no reason was provided. This is a default message."
@@ -67,17 +68,24 @@ void register_maintain(struct call *call)
 
 /* ---- checks ---- */
 
-static const char *text_of(json_t *object, const char *name, const char *otherwise)
+/* NULL if there is none. */
+static const json_t *string_of(json_t *object, const char *name)
 {
     const char *key;
     json_t *value;
     json_object_foreach(object, key, value)
     {
         if (strcasecmp(key, name) == 0 && json_is_string(value)) {
-            return json_string_value(value);
+            return value;
         }
     }
-    return otherwise;
+    return NULL;
+}
+
+static const char *text_of(json_t *object, const char *name, const char *otherwise)
+{
+    const json_t *string = string_of(object, name);
+    return string == NULL ? otherwise : json_string_value(string);
 }
 
 void register_check(struct call *call)
@@ -108,8 +116,18 @@ void register_remove_check(struct call *call)
     if (id == NULL ? strcmp(call->name, "_node_maintenance") == 0 : registry_find(call->agent->registry, id) != NULL) {
         change(call, (struct service_request){SERVICE_MAINTAIN, .id = id});
     } else if (!call_refuses(call, ops_check_store(call->agent, NEED_NOTHING))) {
-        ops_change_check(call->name, REGISTRY_DROP, "", KEEP_MS, call_op(call, reply_changed));
+        ops_change_check(call->name, REGISTRY_DROP, bytes_of_string(""), KEEP_MS, call_op(call, reply_changed));
     }
+}
+
+/* A result counts whatever its check has printed. */
+static json_t *load_update(struct hearsay_bytes body)
+{
+    struct text mended = {0};
+    text_json_mend(&mended, body);
+    json_t *update = document_load_request(mended.data, mended.size, JSON_ALLOW_NUL, NULL);
+    text_deinit(&mended);
+    return update;
 }
 
 /* The path says the state with pass, warn or fail. With update the body does. */
@@ -117,15 +135,20 @@ void register_report(struct call *call)
 {
     const char *verb = call->request->path + strlen("/v1/agent/check/"), *note = call_argument(call, "note");
     const char *status = verb[0] == 'p' ? "passing" : verb[0] == 'w' ? "warning" : "critical";
-    json_t *update = document_load_request(call->request->body.data, call->request->body.size, JSON_ALLOW_NUL, NULL);
+    struct hearsay_bytes output = bytes_of_string(note == NULL ? "" : note);
     enum hearsay_service_state state;
-    status = verb[0] == 'u' ? text_of(update, "Status", "") : status;
-    note = verb[0] == 'u' ? text_of(update, "Output", "") : note == NULL ? "" : note;
+
+    json_t *update = verb[0] == 'u' ? load_update(call->request->body) : NULL;
+    if (verb[0] == 'u') {
+        const json_t *string = string_of(update, "Output");
+        status = text_of(update, "Status", "");
+        output = bytes_of(json_string_value(string), json_string_length(string));
+    }
 
     if (!definition_state(status, &state)) {
         call_fail(call, 400, "Invalid check status: '%.60s'; send a JSON object whose Status is passing, warning or critical", status);
     } else {
-        ops_change_check(call->name, state, note, 0, call_op(call, reply_changed));
+        ops_change_check(call->name, state, output, 0, call_op(call, reply_changed));
     }
     json_decref(update);
 }

@@ -8,9 +8,11 @@
 #include <ctype.h>
 #include <string.h>
 
-/* In place. Nobody may hide a NUL: what follows it would be lost. */
+/* In place. Nobody may hide a NUL: what follows it would be lost. But a note is the output of a check, whose result must count: there a
+ * NUL becomes U+FFFD, and a stray % stays. */
 static bool decode(char *text, bool is_form)
 {
+    bool is_note = strncmp(text, "note=", strlen("note=")) == 0;
     char *to = text;
     for (const char *at = text; *at != '\0'; at++, to++) {
         if (*at != '%') {
@@ -18,6 +20,13 @@ static bool decode(char *text, bool is_form)
         } else if (isxdigit((unsigned char)at[1]) && isxdigit((unsigned char)at[2]) && strncmp(at, "%00", 3) != 0) {
             *to = (char)strtoul((char[]){at[1], at[2], '\0'}, NULL, 16);
             at += 2;
+        } else if (is_note && strncmp(at, "%00", 3) == 0) {
+            *to++ = '\xef';
+            *to++ = '\xbf';
+            *to = '\xbd';
+            at += 2;
+        } else if (is_note) {
+            *to = '%';
         } else {
             return false;
         }

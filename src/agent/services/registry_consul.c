@@ -145,15 +145,16 @@ const char *registry_add_check(struct registry *r, const char *id, const json_t 
 
 void registry_find_check(const struct registry *r, const char *check_id, bool needs_ttl, struct text *ids)
 {
-    for (const struct own *own = r->first; own != NULL; own = own->next) {
+    for (const struct check_link *link = registry_check_candidates(r, check_id); link != NULL; link = link->next) {
+        const struct own *own = link->own;
         size_t at = place_of(own, check_id);
-        if (at < own->d.check_count && (!needs_ttl || own->d.checks[at].kind == CHECK_TTL)) {
+        if (link == own->links + at && (!needs_ttl || own->d.checks[at].kind == CHECK_TTL)) {
             text_put(ids, own->d.id, strlen(own->d.id) + 1);
         }
     }
 }
 
-const char *registry_change_check(struct registry *r, const char *id, const char *check_id, unsigned state, const char *output)
+const char *registry_change_check(struct registry *r, const char *id, const char *check_id, unsigned state, struct hearsay_bytes output)
 {
     const struct own *own = registry_find(r, id);
     size_t at = own == NULL ? 0 : place_of(own, check_id);
@@ -163,7 +164,7 @@ const char *registry_change_check(struct registry *r, const char *id, const char
         return admit(r, service, NULL);
     }
     if (own != NULL && at < own->d.check_count && own->d.checks[at].kind == CHECK_TTL) {
-        check_report(own->checks[at], (enum hearsay_service_state)state, bytes_of_string(output));
+        check_report(own->checks[at], (enum hearsay_service_state)state, output);
     }
     return "";
 }

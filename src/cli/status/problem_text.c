@@ -19,6 +19,13 @@ const char *problem_tame(const char *text, char out[PROBLEM_TEXT])
     return out;
 }
 
+const char *problem_tame_string(const json_t *string, char out[PROBLEM_TEXT])
+{
+    plain_into(out, PROBLEM_TEXT, bytes_of(json_string_value(string), json_string_length(string)));
+    plain_tame(out);
+    return out;
+}
+
 const char *problem_names(const char *const *names, long long count, char out[PROBLEM_TEXT])
 {
     struct line line = line_of(out, PROBLEM_TEXT);

@@ -12,7 +12,9 @@
 /* A copy that is safe for a terminal; "" for NULL. Returns out. */
 const char *problem_tame(const char *text, char out[PROBLEM_TEXT]);
 #define PROBLEM_TAME(text) problem_tame(text, (char[PROBLEM_TEXT]){0})
-#define PROBLEM_FIELD(object, key) PROBLEM_TAME(json_string_value(json_object_get(object, key)))
+/* The same for a JSON string, which may contain a NUL. */
+const char *problem_tame_string(const json_t *string, char out[PROBLEM_TEXT]);
+#define PROBLEM_FIELD(object, key) problem_tame_string(json_object_get(object, key), (char[PROBLEM_TEXT]){0})
 /* The members that report a problem: "a, b, c and 5 more". A NULL ends the names early. */
 const char *problem_names(const char *const *names, long long count, char out[PROBLEM_TEXT]);
 const char *problem_nodes(const json_t *problem, char out[PROBLEM_TEXT]);

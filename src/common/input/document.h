@@ -23,6 +23,8 @@ struct document {
  * The headers of a check stay below that size even if each byte is escaped. */
 #define DOCUMENT_LONG_BYTES ((size_t)128 << 10)
 #define DOCUMENT_LONG_ITEMS_MAX 1024
+/* jansson reads 2,048 levels. The agent puts what it accepts into other documents, and must be able to read those. */
+#define DOCUMENT_DEPTH_MAX 2032
 /* The limits of services that the count must know: of a file, of a service, and of the headers and body of a check. */
 #define DOCUMENT_SERVICES_MAX 4096
 #define DOCUMENT_CHECKS_MAX 16
