@@ -1,7 +1,8 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# CPU time beside a baseline of the same run: kv import and export, a list of services as JSON, and a write beside watchers of other keys.
+# CPU time beside a baseline of the same run: kv import and export, a list of services as JSON, a write beside watchers of other keys,
+# and how the costs of items and of heartbeats grow.
 # costs.py PROGRAM costs [FLAGS]
 import base64
 import json
@@ -11,7 +12,7 @@ import socket
 import subprocess
 import sys
 import time
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 from http.client import HTTPConnection
 from typing import Any, Callable
 
@@ -21,12 +22,14 @@ from rows import IS_QUICK, PROGRAM, missed, row
 ROUNDS = 3 if IS_QUICK else 9
 LARGE_VALUES, LARGE_BYTES = 100, 99_999  # a multiple of three, so that their base64 can be joined
 SMALL_VALUES, INSTANCES, WATCHERS, WRITES = 30_000, 300, 1000, 200
+ITEMS, SERVICES, HEARTBEATS = 900, 4000, 2000
 
 
 class Agent:
-    def __init__(self, number: int) -> None:
+    def __init__(self, number: int, *flags: object) -> None:
         self.ip = f"{NET}.{number}"
-        self.process = spawn(PROGRAM, *f"agent --node n{number} --bind {self.ip} --rpc-addr {self.ip} --http-addr {self.ip} --store".split())
+        self.process = spawn(PROGRAM, *f"agent --node n{number} --bind {self.ip} --rpc-addr {self.ip} --http-addr {self.ip} --store".split(),
+                             *flags)
         wait_for("the agent is ready", lambda: subprocess.run(self.words("status", "--ready"), capture_output=True).returncode == 0)
 
     def words(self, command: str, *more: object) -> list[str]:
@@ -137,9 +140,44 @@ def writes_beside_watchers(watched: Agent, plain: Agent) -> None:
                 lambda: (watched.cpu_s(lambda: write(ours)), plain.cpu_s(lambda: write(theirs))), 3)
 
 
+def items_sent_again(many: Agent, few: Agent) -> None:
+    def send(agent: Agent, count: int) -> None:
+        for i in range(count):
+            (work / "item").write_bytes(os.urandom(16))
+            command_s(*agent.words("send", "--name", f"item-{i}", work / "item"))
+
+    send(many, ITEMS)
+    send(few, ITEMS // 10)
+    ours, theirs = many.cpu_s(lambda: send(many, ITEMS)), few.cpu_s(lambda: [send(few, ITEMS // 10) for _ in range(3)]) / 3
+    row(f"sending {ITEMS} items again", "ms", ours * 1e3, f"{ITEMS // 10} items", theirs * 1e3, most=15)
+
+
+def heartbeats(many: Agent, few: Agent) -> None:
+    def beat(agent: Agent, count: int) -> None:
+        with closing(HTTPConnection(agent.ip, 8500, timeout=60)) as client:
+            for i in range(HEARTBEATS):
+                client.request("PUT", f"/v1/agent/check/pass/service:web-{i * 37 % count}")
+                if (answer := client.getresponse()).read() or answer.status != 200:
+                    sys.exit("bench costs: the agent has refused a heartbeat")
+
+    for agent, count in (many, SERVICES), (few, SERVICES // 10):
+        services = [{"name": "web", "id": f"web-{i}", "checks": [{"ttl": "1h", "status": "passing"}]} for i in range(count)]
+        (work / "services").write_text(json.dumps(services))
+        command_s(*agent.words("service register", "--file", work / "services"))
+
+    compare(f"a heartbeat through Consul's API among {SERVICES:,} services", "us", HEARTBEATS, f"among {SERVICES // 10}",
+            lambda: (many.cpu_s(lambda: beat(many, SERVICES)), few.cpu_s(lambda: beat(few, SERVICES // 10))), 2)
+
+
+def consul_agent(number: int) -> Agent:
+    return Agent(number, "--consul-addr", f"{NET}.{number}", "--http-commands", "--data-dir", work / f"data-{number}")
+
+
 resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
 small_entries(Agent(1))
 large_values(Agent(2))
 list_of_services(Agent(3))
 writes_beside_watchers(Agent(4), Agent(5))
+items_sent_again(Agent(6, "--items-dir", work / "items-6"), Agent(7, "--items-dir", work / "items-7"))
+heartbeats(consul_agent(8), consul_agent(9))
 sys.exit(len(missed) > 0)
