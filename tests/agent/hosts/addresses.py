@@ -491,13 +491,24 @@ def discovery_follows_bind(lab):
     within("the default route still serves", lambda: "n2" in apart.members())
 
 
+def discovery_needs_no_default_route(lab):
+    """One host lacks IPv6, so the questions that leave through it without a route do not help."""
+    hosts = {}
+    for i in 1, 2:
+        machine = Machine(lab, f"n{i}", f"eth0 lan 192.168.5.{i}/24")
+        machine.shell(f"echo {2 - i} >/proc/sys/net/ipv6/conf/eth0/disable_ipv6")
+        hosts[machine.start("--discover", "lab")] = f"192.168.5.{i}"
+        within("it listens for questions", lambda: "224.0.0.251" in machine.shell("ip maddress show dev eth0"))
+    expect_cluster(hosts)
+
+
 QUICK = [a_server_serves_a_container_and_then_returns, a_visitor_that_stays_does_not_keep_the_seed_from_its_lan,
          a_cable_beside_wifi_changes_nothing, without_a_record_the_cluster_remembers,
          hosts_in_different_homes_move_to_their_overlay,
          the_route_to_a_seed_moves_nobody, an_agent_waits_for_its_network_and_follows_it, a_network_keeps_its_address_and_takes_a_port,
          mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind, the_default_applies_without_the_flag_or_the_link,
          many_ipv6_addresses_cost_little, a_bound_node_never_advertises_its_other_card, the_wait_names_the_card_that_lacks_the_network,
-         a_network_skips_a_floating_address, a_short_job_finds_the_seed_where_the_last_one_did]
+         a_network_skips_a_floating_address, a_short_job_finds_the_seed_where_the_last_one_did, discovery_needs_no_default_route]
 SLOW = [the_recipe_for_an_overlay_works, the_wait_ends_after_a_minute, a_lossy_wan_moves_nobody, only_a_record_outlasts_a_blocked_lan,
         blocked_udp_moves_nobody, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay, a_seed_returns_to_its_lan_after_a_restart_too,
         a_private_card_is_taken_only_on_request, a_first_node_without_seeds_moves_too, a_program_follows_the_same_table,
@@ -511,5 +522,6 @@ WITHOUT_WITNESS = [the_recipe_for_an_overlay_works, a_seed_returns_to_its_lan_af
                    many_ipv6_addresses_cost_little, a_later_move_leaves_the_former_peer_alone, a_bound_node_never_advertises_its_other_card,
                    the_wait_names_the_card_that_lacks_the_network, a_network_skips_a_floating_address,
                    a_server_serves_a_container_and_then_returns, a_visitor_on_the_lan_leaves_an_overlay_alone,
-                   a_short_job_finds_the_seed_where_the_last_one_did, a_job_that_never_stays_reaches_the_seed_from_its_second_run]
+                   a_short_job_finds_the_seed_where_the_last_one_did, a_job_that_never_stays_reaches_the_seed_from_its_second_run,
+                   discovery_needs_no_default_route]
 WITNESSED = [test for test in QUICK + SLOW if test not in WITHOUT_WITNESS]
