@@ -104,6 +104,38 @@ def commands_name_the_remedy(stage: Stage) -> None:
     assert a.call("service list", "--unhealthy", "web").stderr == ""
 
 
+def a_dropped_check_or_flag_is_named(stage: Stage) -> None:
+    a = Agent(stage, "a", 1).start()
+    file = str(private_file(stage, "web.json", '{"name": "web"}'))
+    for words, warning in [
+        (["web", "--tcp", f"{a.ip}:1", "--tcp", f"{a.ip}:2"], "only the last --tcp counts"),
+        (["web", "--http", a.web, "--http", a.web + "/healthz"], "only the last --http counts"),
+        (["web", "--ttl", "1h", "--ttl", "2h"], "only the last --ttl counts"),
+        (["--file", "missing.json", "--file", file], "only the last --file counts"),
+        (["--file", file, "--tag", "v1"], "--tag has no effect beside --file"),
+        (["--file", file, "--ttl", "1h"], "--ttl has no effect beside --file"),
+        (["web", "--port", "1", "--port", "2", "--ttl", "1h", "--ttl", "1h"], ""),
+    ]:
+        done = a.call("service register", *words)
+        assert done.returncode == 0 and warning in done.stderr and done.stderr.count("\n") == bool(warning), done
+
+
+def a_bare_maint_says_what_it_has_done(stage: Stage) -> None:
+    a = Agent(stage, "a", 1).start()
+    done = a.call("maint")
+    assert (done.returncode, done.stdout) == (0, "") and "`hearsay maint --off`" in done.stderr, done
+    assert a.call("maint", "--reason", "new disk").stderr == a.call("maint", "--off").stderr == ""
+
+
+def a_star_in_a_selector_is_named(stage: Stage) -> None:
+    for selector in "judge:*.tar", "item:*.tar", "user:deploy-*", "query:*":
+        assert f"'{selector}' matches only this exact name" in warnings_of(stage, event_handlers=[f"{selector}=true"])
+    assert warnings_of(stage, event_handlers=["*=true", "judge:app.tar=ls *"]) == ""
+
+    a = Agent(stage, "a", 1, "--items-dir", str(stage.work / "items"), "--event-handler", "judge:*.tar=false").start()
+    within("the agent warns", lambda: "other files are installed unchecked" in a.log.read_text())
+
+
 def the_help_of_the_agent_is_readable(_: Stage) -> None:
     def probe_interval(*flags: str) -> str:
         return next(line.split()[1] for line in hearsay("agent", *flags).stdout.splitlines() if line.startswith("  probe_interval_ms "))
@@ -115,4 +147,6 @@ def the_help_of_the_agent_is_readable(_: Stage) -> None:
 
 
 play_side_by_side([a_path_without_its_at_sign_is_named_but_not_shown, true_for_a_number_and_lists_of_seeds_are_named,
-                   a_cluster_on_another_port_is_told_that_seeds_need_it, commands_name_the_remedy, the_help_of_the_agent_is_readable])
+                   a_cluster_on_another_port_is_told_that_seeds_need_it, commands_name_the_remedy, the_help_of_the_agent_is_readable,
+                   a_dropped_check_or_flag_is_named, a_bare_maint_says_what_it_has_done,
+                   a_star_in_a_selector_is_named])
