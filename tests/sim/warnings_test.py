@@ -133,6 +133,18 @@ def refusals_have_their_true_cause(stage: Stage) -> None:
     assert "refused 2 events: " in warnings and "refused 8 changes of tags: " in warnings, warnings
 
 
+def options_that_cannot_show_their_effect_are_named(stage: Stage) -> None:
+    writes, idle = {"faults": SITES["faults"]}, {"faults": [{"fault": "event"}]}
+    for scenario, option, remedy in [(writes, "store_mode", "add --set store_eager=0"), (idle, "store_fanout", "--scenario three-sites"),
+                                     (idle, "gossip_nodes", "add --set eager=0")]:
+        for _, warnings in (run(stage, scenario, None, "--set", f"{option}=2"), run(stage, {**scenario, "options": {option: 2}}),
+                            run(stage, scenario, {option: 2})):
+            assert f"warning: {option} " in warnings and remedy in warnings, warnings
+
+    push, pull = (run(stage, writes, None, "--set", f"store_mode={mode}", "--set", "store_eager=0") for mode in ("push", "pull"))
+    assert push[0]["digest"] != pull[0]["digest"] and push[1] == pull[1] == ""
+
+
 play([settings_of_one_host_change_nothing, ordinary_tags_go_beside_those_of_the_scenario, tags_that_leave_no_room_are_dropped,
       differences_from_real_agents_are_named, faults_without_an_effect_are_named, faults_with_an_effect_are_quiet,
-      refusals_have_their_true_cause])
+      refusals_have_their_true_cause, options_that_cannot_show_their_effect_are_named])
