@@ -97,6 +97,13 @@ void holders_free(struct holders *report)
     }
 }
 
+/* The words are those of src/driver/items/item_steps.c. */
+static bool is_replaced(const struct holder *node)
+{
+    return is_in_state(node, "dropped") &&
+           (strcmp(node->problem, "a newer item has this name") == 0 || strcmp(node->problem, "it was withdrawn") == 0);
+}
+
 struct holders_tally holders_count(const struct holders *report)
 {
     struct holders_tally t = {0};
@@ -107,6 +114,7 @@ struct holders_tally holders_count(const struct holders *report)
         t.refusing +=
             is_in_state(node, "rejected") || is_in_state(node, "dropped") || is_in_state(node, "waiting") || is_in_state(node, "outdated");
         t.dropped += is_in_state(node, "dropped");
+        t.replaced += is_replaced(node);
         t.broken += is_in_state(node, "install-failed");
         t.skipped += is_in_state(node, "skipped");
         t.unsupported += is_in_state(node, "unsupported");

@@ -37,6 +37,7 @@ struct holders_tally {
     size_t skipped, dropped;             /* skipped: the item's tags do not match them; dropped: a part of refusing */
     size_t unsupported, failed, off;     /* these cannot take the item now */
     size_t left, unhandled;              /* unhandled: kept, but no handler wanted it */
+    size_t replaced;                     /* a part of dropped: a newer version or a withdrawal has taken its place */
     uint64_t bytes;
 };
 

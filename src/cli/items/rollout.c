@@ -63,6 +63,12 @@ static struct holders *ask_members(struct rollout *r, struct holders *earlier)
     return report;
 }
 
+/* Members that have not heard of the item yet never will. */
+static bool is_overtaken(const struct rollout *r, const struct holders_tally *t)
+{
+    return t->replaced > 0 && !r->is_earlier;
+}
+
 static int judge_rollout(const struct rollout *r, const struct holders *report)
 {
     struct holders_tally t = holders_count(report);
@@ -70,6 +76,10 @@ static int judge_rollout(const struct rollout *r, const struct holders *report)
     int result = EXIT_DONE;
     if (report->is_joining) {
         return command_fail("the agent has not joined its cluster yet; it will pass the item on when it has");
+    }
+    if (is_overtaken(r, &t)) {
+        return command_fail("a newer version or a withdrawal has replaced this one; `hearsay items` shows which holds. Run the command on"
+                            " one host only");
     }
 
     if (t.busy > 0) {
@@ -104,6 +114,25 @@ static int conclude(const struct rollout *r, struct holders *report)
     return result;
 }
 
+/* Several hosts may withdraw one name at once. Only the newest withdrawal spreads, and it does the work of all. */
+static bool turn_to_newer_withdrawal(struct rollout *r, const struct holders *report)
+{
+    char id[HOLDERS_WORD_BYTES] = "";
+    struct hearsay_bytes answer;
+    bool is_withdrawal = false;
+    if (!report->is_withdrawal ||
+        !client_ask_fields(r->client, "spread", FIELDS(field_str("Name", report->name), field_bool("Items", true))) ||
+        !client_next(r->client, &answer, false)) {
+        return false;
+    }
+
+    (void)ANSWER_READ(answer, INTO_PLAIN("Item", id), INTO("Withdrawal", &is_withdrawal));
+    if (is_withdrawal) {
+        memcpy(r->id, id, sizeof r->id);
+    }
+    return is_withdrawal;
+}
+
 static int follow(struct rollout *r)
 {
     struct holders_tally last = {0};
@@ -123,7 +152,13 @@ static int follow(struct rollout *r)
         progress_at = t.bytes != last.bytes || t.busy != last.busy ? clock_now_us() : progress_at;
         bool is_confirmed = t.unsupported == 0 || t.unsupported == last.unsupported; /* one answer may be lost */
         bool is_over = t.busy == 0 && is_confirmed && !report->is_joining;
-        if (is_over || clock_now_us() - progress_at > r->timeout_ms * 1000) {
+        bool is_late = clock_now_us() - progress_at > r->timeout_ms * 1000;
+        if (is_overtaken(r, &t) && !is_late && turn_to_newer_withdrawal(r, report)) {
+            holders_free(report);
+            report = NULL;
+            continue;
+        }
+        if (is_over || is_late || is_overtaken(r, &t)) {
             return conclude(r, report);
         }
 
