@@ -51,11 +51,11 @@ expect 2 'this agent cannot tell its addresses' --rpc-addr "$net.1"
 drop ip saddr 127.0.0.1 ip daddr "$net.3" udp dport 7946
 finds udp-blocked '^problem +h3 answers over TCP, but not over UDP: UDP' "$net.1"
 mend
-nft add chain ip broken out '{ type filter hook output priority 0; }'
-nft add rule ip broken out ip saddr 127.0.0.1 ip daddr "$net.3" udp dport 7946 drop
+nft add chain ip broken leaving '{ type filter hook output priority 0; }'
+nft add rule ip broken leaving ip saddr 127.0.0.1 ip daddr "$net.3" udp dport 7946 drop
 finds send-refused "^problem +this host's system refuses to send pings to h3: Operation not permitted" "$net.1"
 "$HEARSAY" inspect "$net.3" | grep -q "^this host's system refuses to send pings" || fail "inspect blames the network"
-nft flush chain ip broken out
+nft flush chain ip broken leaving
 nft add rule ip broken arriving ip saddr 127.0.0.1 ip daddr "$net.3" tcp dport 7946 reject with tcp reset
 finds tcp-blocked '^problem +h3 answers over UDP, but not over TCP: TCP' "$net.1"
 mend

@@ -59,7 +59,7 @@ port=$(sed -n '/^ *- name: http/,/protocol/s/^ *containerPort: *//p' "$manifest"
 [ "$(value path)" = "$(printf '/healthz\n/readyz')" ] || fail "probes: $(value path)"
 within 'alive' probe /healthz 200
 curl -sfg -o /dev/null "http://[fd00:42::1]:$port/healthz" || fail 'the probes of an IPv6 pod are refused'
-curl -s -o /dev/null "http://localhost:$port/ui/" || fail 'kubectl port-forward could not reach it'
+curl -s -o /dev/null --resolve "localhost:$port:127.0.0.1" "http://localhost:$port/ui/" || fail 'kubectl port-forward could not reach it'
 probe /readyz 200 && fail 'ready before it has met anybody'
 start pod-1 2 --bind "$pods.2:17946" --label ours --encrypt "@$work/secrets/key"
 within 'ready when it has met somebody' probe /readyz 200
