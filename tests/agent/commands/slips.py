@@ -104,6 +104,18 @@ def commands_name_the_remedy(stage: Stage) -> None:
     assert a.call("service list", "--unhealthy", "web").stderr == ""
 
 
+def all_tags_narrow_a_list_of_services(stage: Stage) -> None:
+    a = Agent(stage, "a", 1).start()
+    a.register(*({"name": "web", "id": "-".join(tags), "tags": tags} for tags in (["prod", "v2"], ["prod", "v1"], ["test", "v2"])))
+    within("all are listed", lambda: len(a.get("/v1/services/web")["services"]) == 3)
+
+    for tags, wanted in (["prod", "V2"], ["prod-v2"]), (["", "v1", ""], ["prod-v1"]), (["prod", "test"], []):
+        done = a.call("service list", "web", "--format", "json", *(f"--tag={tag}" for tag in tags))
+        assert done.returncode == 0 and ("all of these tags" in done.stderr) == (not wanted), done
+        for answer in json.loads(done.stdout), a.get("/v1/services/web?" + "&".join(f"tag={tag}" for tag in tags)):
+            assert [instance["id"] for instance in answer["services"]] == wanted, answer
+
+
 def a_dropped_check_or_flag_is_named(stage: Stage) -> None:
     a = Agent(stage, "a", 1).start()
     file = str(private_file(stage, "web.json", '{"name": "web"}'))
@@ -148,5 +160,5 @@ def the_help_of_the_agent_is_readable(_: Stage) -> None:
 
 play_side_by_side([a_path_without_its_at_sign_is_named_but_not_shown, true_for_a_number_and_lists_of_seeds_are_named,
                    a_cluster_on_another_port_is_told_that_seeds_need_it, commands_name_the_remedy, the_help_of_the_agent_is_readable,
-                   a_dropped_check_or_flag_is_named, a_bare_maint_says_what_it_has_done,
+                   all_tags_narrow_a_list_of_services, a_dropped_check_or_flag_is_named, a_bare_maint_says_what_it_has_done,
                    a_star_in_a_selector_is_named])
