@@ -19,7 +19,7 @@ static void end_round(struct key_round *round, const char *error)
     free(round);
 }
 
-static void count_key(struct key_round *round, const struct hearsay_key *key)
+static void count_key(struct key_round *round, const struct hearsay_key *key, bool is_primary)
 {
     uint32_t i = 0;
     while (i < round->key_count && (round->keys[i].key.size != key->size || memcmp(round->keys[i].key.bytes, key->bytes, key->size) != 0)) {
@@ -30,6 +30,7 @@ static void count_key(struct key_round *round, const struct hearsay_key *key)
     }
     if (i < round->key_count) {
         round->keys[i].count++;
+        round->keys[i].primary_count += is_primary;
     }
 }
 
@@ -57,7 +58,7 @@ static void on_result(struct key_round *round, const struct hearsay_event *event
         lists_add_word(&round->unkept, event->from);
     }
     for (size_t position = 0; round->is_list && hearsay_next_key(event, &position, &key, &is_primary);) {
-        count_key(round, &key);
+        count_key(round, &key, is_primary);
     }
 }
 

@@ -18,18 +18,23 @@ static void put_words(struct text *out, const struct words *words)
     }
 }
 
-/* The answer of a round that is over, or was never begun. Keys is nil unless members were asked for it. Serf's answers have no NotKept. */
+/* The answer of a round that is over, or was never begun. Keys is nil unless members were asked for it. Serf's answers have no NotKept and
+ * no PrimaryKeys. */
 static void reply(const struct op *op, struct op_result result)
 {
     static const struct key_round none;
     const struct key_round *round = result.value != NULL ? result.value : &none;
-    struct field keys[KEYS_KNOWN + 1] = {0};
+    struct field keys[KEYS_KNOWN + 1] = {0}, primaries[KEYS_KNOWN + 1] = {0};
+    size_t primary_count = 0;
     struct text names[KEYS_KNOWN] = {0}, messages = {0}, unkept = {0};
     uint8_t head[8];
     struct writer w = writer_of(head, sizeof head);
     for (uint32_t i = 0; i < round->key_count; i++) {
         text_base64(&names[i], bytes_of(round->keys[i].key.bytes, round->keys[i].key.size));
         keys[i] = field_uint(names[i].data, round->keys[i].count);
+        if (round->keys[i].primary_count > 0) {
+            primaries[primary_count++] = field_uint(names[i].data, round->keys[i].primary_count);
+        }
     }
     msgpack_put_map(&w, (uint32_t)round->messages.count / 2);
     text_put(&messages, head, w.size);
@@ -38,6 +43,7 @@ static void reply(const struct op *op, struct op_result result)
     session_end(op, result.text,
                 FIELDS(round->is_list ? field_map("Keys", keys) : field_nil("Keys"), field_encoded("Messages", text_bytes(&messages)),
                        field_uint("NumErr", round->errors), field_uint("NumNodes", round->members), field_uint("NumResp", round->answers),
+                       FIELD_IF(round->key_count > 1, field_map("PrimaryKeys", primaries)),
                        FIELD_IF(round->unkept.count > 0, field_array("NotKept", round->unkept.count, text_bytes(&unkept)))));
     for (uint32_t i = 0; i < round->key_count; i++) {
         secret_forget(names[i].data);

@@ -17,7 +17,8 @@ struct keyring {
     uint32_t members, answers, failures;
     struct keyring_pair *keys, *messages; /* sorted by name */
     struct keyring_pair *unkept;          /* members that have their keys in memory only; of list-keys */
-    size_t key_count, message_count, unkept_count;
+    struct keyring_pair *primaries;       /* the keys that members encrypt with. Serf and older agents do not say */
+    size_t key_count, message_count, unkept_count, primary_count;
     char error[512]; /* the agent's, "" = all is well */
 };
 
@@ -27,6 +28,8 @@ bool keyring_ask(struct client *client, const char *command, const char *key, st
 void keyring_free(struct keyring *k);
 /* On how many members the key is; of list-keys. */
 uint32_t keyring_count(const struct keyring *k, const char *key);
+/* Does any member encrypt with the key, as far as the list shows? */
+bool keyring_is_primary(const struct keyring *k, const char *key);
 /* Prints what members remarked, such as that they told only a part of their keys. */
 void keyring_print_messages(const struct keyring *k, const char *heading);
 /* Warns of members whose restart undoes a change of keys. */

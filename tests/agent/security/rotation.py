@@ -107,6 +107,17 @@ def a_full_list_drops_its_oldest_key(stage: Stage) -> None:
     assert host.restart_with(B, -10) == [C]
 
 
+def a_new_key_file_heals_a_split_cluster(stage: Stage) -> None:
+    """Rival rotations of older commands have left each member with another key."""
+    hosts = [Host(stage, 1), Host(stage, 2)]
+    for host, key in zip(hosts, (B, C)):
+        host.run("keys rotate", key)
+    hosts[1].flags += "--retry-join", hosts[0].ip
+
+    assert [host.restart_with(D, 10) for host in hosts] == [[D], [D]]
+    hosts[0].sees(hosts[1], "alive")
+
+
 def hub_and_device(stage: Stage) -> tuple[Host, Host]:
     hub = Host(stage, 1, "--profile", "local", "--tag", "hearsay_hub=1")
     device = Host(stage, 2, "--profile", "local", "--advertise", "none", "--retry-join", hub.ip, "--retry-interval", "1s")
@@ -169,4 +180,4 @@ play_side_by_side([a_rotation_waits_for_a_failed_device, the_old_key_rescues_a_d
                    a_device_that_has_the_new_key_may_miss_the_switch, only_a_newer_file_brings_a_replaced_key_back,
                    an_outdated_file_does_not_change_the_primary_key, an_old_file_moves_a_host_to_another_cluster_and_back,
                    a_key_in_an_argument_is_never_outdated, the_stored_sample_opens, a_full_list_drops_its_oldest_key,
-                   an_ignored_file_gets_the_advice_to_touch_it])
+                   an_ignored_file_gets_the_advice_to_touch_it, a_new_key_file_heals_a_split_cluster])

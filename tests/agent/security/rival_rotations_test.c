@@ -1,0 +1,374 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * `keys rotate` on several hosts at once. The command's own code runs against a model of the members, in which a request reaches them one
+ * by one, and a member reads only what is encrypted with a key that it has. A seed decides the order of all deliveries.
+ * Each command has a thread, but only one thread runs at a time. HEARSAY_ORDERS=10 tries ten times as many orders.
+ */
+#include "cli/base/command.h"
+#include "cli/keys/keyring.h"
+#include "cli/keys/rotation.h"
+#include "cli/members/roster.h"
+#include "common/text.h"
+#include "core/base/rng.h"
+
+#include <hearsay/hearsay.h>
+
+#include <pthread.h>
+#include <semaphore.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define MEMBERS 3
+#define COMMANDS_MAX 20
+#define KEYS 26 /* a key is a letter */
+#define ALL_MEMBERS ((1u << MEMBERS) - 1)
+#define OLD_KEY ('m' - 'a')
+
+enum keys { RANDOM, GIVEN, INSTALLED_BEFORE, THE_SAME };
+
+struct host {
+    struct client client; /* first */
+    pthread_t thread;
+    sem_t turn;
+    char key[2];
+    bool is_random, is_over, has_named_rival, has_missed_answer;
+    int code;
+    unsigned wakes_at, pace;
+
+    const char *request; /* NULL while the command sleeps */
+    int subject;
+    unsigned reached, answers, failures, holders[KEYS], users[KEYS];
+    const char *refusal;
+};
+
+static struct world {
+    struct member {
+        uint32_t ring;
+        int primary;
+    } members[MEMBERS];
+    struct host hosts[COMMANDS_MAX], *running;
+    unsigned seconds;
+    bool has_failed_member;
+    struct rng rng;
+    sem_t turn;
+} w;
+
+/* ---- the members ---- */
+
+static bool can_read(const struct member *reader, const struct member *writer)
+{
+    return (reader->ring >> writer->primary & 1) != 0;
+}
+
+static bool carry_out(struct member *m, struct host *h)
+{
+    uint32_t bit = 1u << h->subject;
+    if (strcmp(h->request, "install-key") == 0) {
+        bool fits = __builtin_popcount(m->ring | bit) <= HEARSAY_KEYS_MAX;
+        m->ring |= fits ? bit : 0;
+        h->refusal = fits ? h->refusal : "The keyring is full";
+        return fits;
+    }
+    if (strcmp(h->request, "use-key") == 0) {
+        m->primary = (m->ring & bit) != 0 ? h->subject : m->primary;
+        return m->primary == h->subject;
+    }
+    if (strcmp(h->request, "remove-key") == 0) {
+        m->ring &= m->primary != h->subject ? ~bit : ~0u;
+        h->refusal = m->primary != h->subject ? h->refusal : "Removing the primary key is not allowed";
+        return m->primary != h->subject;
+    }
+    return true;
+}
+
+/* The command's own agent comes first. */
+static void deliver_once(struct host *h)
+{
+    struct member *own = &w.members[(h - w.hosts) % MEMBERS], *m = own;
+    while ((h->reached >> (m - w.members) & 1) != 0) {
+        m = &w.members[rng_below(&w.rng, MEMBERS)];
+    }
+    h->reached |= 1u << (m - w.members);
+    if (!can_read(m, own)) {
+        return;
+    }
+
+    bool is_done = carry_out(m, h);
+    if (can_read(own, m)) {
+        h->answers++;
+        h->failures += !is_done;
+        h->users[m->primary]++;
+        for (int key = 0; key < KEYS; key++) {
+            h->holders[key] += m->ring >> key & 1;
+        }
+    }
+}
+
+/* ---- what the command calls ---- */
+
+static void await_turn(struct host *h)
+{
+    sem_post(&w.turn);
+    sem_wait(&h->turn);
+}
+
+static struct keyring_pair *pairs_of(const unsigned counts[KEYS], size_t *count)
+{
+    struct keyring_pair *pairs = must(calloc(KEYS, sizeof *pairs));
+    for (int key = 0; key < KEYS; key++) {
+        if (counts[key] > 0) {
+            pairs[(*count)++] = (struct keyring_pair){.name = must(strdup((char[]){(char)('a' + key), 0})), .count = counts[key]};
+        }
+    }
+    return pairs;
+}
+
+bool __wrap_keyring_ask(struct client *client, const char *command, const char *key, struct keyring *k);
+bool __wrap_keyring_ask(struct client *client, const char *command, const char *key, struct keyring *k)
+{
+    struct host *h = (struct host *)client;
+    h->request = command;
+    h->subject = key == NULL ? 0 : key[0] - 'a';
+    h->reached = h->answers = h->failures = 0;
+    h->refusal = NULL;
+    memset(h->holders, 0, sizeof h->holders);
+    memset(h->users, 0, sizeof h->users);
+    await_turn(h);
+
+    h->has_missed_answer |= h->answers < MEMBERS;
+    *k = (struct keyring){.members = MEMBERS, .answers = h->answers, .failures = h->failures};
+    if (key == NULL) {
+        k->keys = pairs_of(h->holders, &k->key_count);
+        k->primaries = pairs_of(h->users, &k->primary_count);
+    }
+    if (h->refusal != NULL) {
+        k->messages = must(calloc(1, sizeof *k->messages));
+        k->messages[k->message_count++] = (struct keyring_pair){.name = must(strdup("n")), .text = must(strdup(h->refusal))};
+    }
+    return true;
+}
+
+bool __wrap_roster_ask(struct roster *roster, struct client *client, const char *command, struct hearsay_bytes body);
+bool __wrap_roster_ask(struct roster *roster, struct client *client, const char *command, struct hearsay_bytes body)
+{
+    (void)client, (void)command, (void)body;
+    *roster = (struct roster){.at = must(calloc(1, sizeof *roster->at)), .count = 1};
+    roster->at[0].name = must(strdup("n"));
+    roster->at[0].status = must(strdup(w.has_failed_member ? "failed" : "alive"));
+    return true;
+}
+
+int __wrap_command_fail(const char *format, ...);
+int __wrap_command_fail(const char *format, ...)
+{
+    w.running->has_named_rival |= strstr(format, "another rotation") != NULL;
+    return EXIT_FAILED;
+}
+
+unsigned __wrap_sleep(unsigned seconds);
+unsigned __wrap_sleep(unsigned seconds)
+{
+    struct host *h = w.running;
+    h->request = NULL;
+    h->wakes_at = w.seconds + seconds;
+    await_turn(h);
+    return 0;
+}
+
+static void *run_command(void *host)
+{
+    struct host *h = host;
+    h->code = rotation_run(&h->client, &(struct rotation){.key = h->key, .is_random = h->is_random});
+    h->is_over = true;
+    sem_post(&w.turn);
+    return NULL;
+}
+
+/* ---- the order ---- */
+
+static void start(struct host *h, int key, bool is_random)
+{
+    *h = (struct host){.key = {(char)('a' + key)}, .is_random = is_random, .pace = 1};
+    sem_init(&h->turn, 0, 0);
+    w.running = h;
+    assert_int_equal(pthread_create(&h->thread, NULL, run_command, h), 0);
+    sem_wait(&w.turn);
+}
+
+static void advance(struct host *h)
+{
+    if (h->request != NULL) {
+        deliver_once(h);
+    }
+    if (h->request == NULL || h->reached == ALL_MEMBERS) {
+        w.running = h;
+        sem_post(&h->turn);
+        sem_wait(&w.turn);
+    }
+    if (h->is_over) {
+        pthread_join(h->thread, NULL);
+    }
+}
+
+static bool can_advance(const struct host *h)
+{
+    return !h->is_over && h->wakes_at <= w.seconds;
+}
+
+/* Paces differ widely and change, so one command can stall in the middle of a request while another runs from start to end. */
+static void run_to_end(size_t count)
+{
+    for (;;) {
+        uint64_t sum = 0;
+        bool is_over = true;
+        for (struct host *h = w.hosts; h < w.hosts + count; h++) {
+            h->pace = rng_below(&w.rng, 12) == 0 ? 1u << 3 * rng_below(&w.rng, 4) : h->pace;
+            sum += can_advance(h) ? h->pace : 0;
+            is_over &= h->is_over;
+        }
+        if (is_over) {
+            return;
+        }
+
+        w.seconds += sum == 0;
+        uint64_t lot = sum == 0 ? 0 : rng_below(&w.rng, sum);
+        for (struct host *h = w.hosts; h < w.hosts + count && sum > 0; h++) {
+            if (can_advance(h) && lot < h->pace) {
+                advance(h);
+                break;
+            }
+            lot -= can_advance(h) ? h->pace : 0;
+        }
+    }
+}
+
+/* ---- the tests ---- */
+
+static void set_up(uint64_t seed)
+{
+    w = (struct world){0};
+    rng_init(&w.rng, seed);
+    sem_init(&w.turn, 0, 0);
+    for (size_t i = 0; i < MEMBERS; i++) {
+        w.members[i] = (struct member){.ring = 1u << OLD_KEY, .primary = OLD_KEY};
+    }
+}
+
+static void start_all(size_t count, enum keys keys)
+{
+    uint32_t taken = 1u << OLD_KEY | 1u << (KEYS - 1);
+    int key = OLD_KEY;
+    for (size_t i = 0; i < count; i++) {
+        while ((taken >> key & 1) != 0 && (keys != THE_SAME || i == 0)) {
+            key = (int)rng_below(&w.rng, KEYS);
+        }
+        taken |= 1u << key;
+
+        for (size_t m = 0; m < MEMBERS && keys == INSTALLED_BEFORE; m++) {
+            w.members[m].ring |= 1u << key;
+        }
+        start(&w.hosts[i], key, keys == RANDOM);
+    }
+}
+
+static bool rotates_alone(int key)
+{
+    start(&w.hosts[0], key, true);
+    run_to_end(1);
+
+    bool is_rotated = w.hosts[0].code == EXIT_DONE;
+    for (size_t i = 0; i < MEMBERS; i++) {
+        is_rotated &= w.members[i].ring == 1u << key;
+    }
+    return is_rotated;
+}
+
+static const char *fault_of_outcome(size_t count, enum keys keys)
+{
+    size_t successes = 0, unexplained = 0;
+    for (size_t i = 0; i < count; i++) {
+        successes += w.hosts[i].code == EXIT_DONE;
+        unexplained += w.hosts[i].code != EXIT_DONE && !w.hosts[i].has_named_rival && !w.hosts[i].has_missed_answer;
+    }
+
+    for (size_t i = 0; i < (size_t)MEMBERS * MEMBERS; i++) {
+        if (!can_read(&w.members[i / MEMBERS], &w.members[i % MEMBERS])) {
+            return "the cluster is split";
+        }
+    }
+    if (keys == THE_SAME ? successes < count : keys == RANDOM && successes == 0) {
+        return "too few rotations have succeeded";
+    }
+    if (unexplained > 0) {
+        return "a rotation has stopped without naming the cause";
+    }
+    return rotates_alone(KEYS - 1) ? NULL : "a later rotation fails";
+}
+
+static void try_orders(size_t count, enum keys keys, uint64_t orders)
+{
+    const char *more = getenv("HEARSAY_ORDERS");
+    for (uint64_t seed = 0; seed < (more == NULL ? orders : orders * strtoull(more, NULL, 10)); seed++) {
+        set_up(seed);
+        start_all(count, keys);
+        run_to_end(count);
+
+        const char *fault = fault_of_outcome(count, keys);
+        if (fault != NULL) {
+            fail_msg("%zu commands, keys of kind %d, seed %llu: %s", count, keys, (unsigned long long)seed, fault);
+        }
+    }
+}
+
+static void two_rivals(void **state)
+{
+    (void)state;
+    for (enum keys keys = RANDOM; keys <= THE_SAME; keys++) {
+        try_orders(2, keys, 1000);
+    }
+}
+
+static void several_rivals(void **state)
+{
+    (void)state;
+    for (enum keys keys = RANDOM; keys <= THE_SAME; keys++) {
+        try_orders(3, keys, 300);
+        try_orders(5, keys, 200);
+    }
+}
+
+static void more_rivals_than_a_keyring_holds(void **state)
+{
+    (void)state;
+    try_orders(COMMANDS_MAX, RANDOM, 50);
+    try_orders(COMMANDS_MAX, GIVEN, 50);
+}
+
+static void rotations_beside_a_failed_member_leave_room(void **state)
+{
+    (void)state;
+    set_up(1);
+    w.has_failed_member = true;
+    for (int key = 0; key < KEYS - 1; key++) {
+        assert_false(rotates_alone(key));
+    }
+
+    w.has_failed_member = false;
+    assert_true(rotates_alone(KEYS - 1));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(two_rivals), cmocka_unit_test(several_rivals),
+                                       cmocka_unit_test(more_rivals_than_a_keyring_holds),
+                                       cmocka_unit_test(rotations_beside_a_failed_member_leave_room)};
+    if (freopen("/dev/null", "w", stdout) == NULL) { /* the commands print their steps */
+        return 1;
+    }
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
