@@ -48,7 +48,8 @@ struct replacement {
 static bool replace(struct disk_job *job)
 {
     const struct replacement *r = (struct replacement *)job;
-    return disk_replace(r->path, r->file.content.data, r->file.content.size, r->file.mode, job->error, sizeof job->error);
+    return (r->file.guard == NULL || r->file.guard(r->file.guard_context, r->path, job->error, sizeof job->error)) &&
+           disk_replace(r->path, r->file.content.data, r->file.content.size, r->file.mode, job->error, sizeof job->error);
 }
 
 static void on_replaced(struct disk_job *job)

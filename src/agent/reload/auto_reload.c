@@ -5,6 +5,7 @@
 #include "agent/reload/auto_reload.h"
 
 #include "agent/config/config.h"
+#include "agent/config/shared_folder.h"
 #include "core/base/bytes.h"
 
 #include <dirent.h>
@@ -26,6 +27,15 @@ static uint64_t sum_of_file(struct auto_reload *a, int folder, const char *path)
     return bytes_hash(bytes_of(facts, sizeof facts), 1);
 }
 
+/* A reload writes the tags, and must not cause the next one. */
+static bool is_state(const char *folder, const char *name)
+{
+    char *path = text_format("%s/%s", folder, name);
+    bool is_found = shared_folder_is_state(path);
+    free(path);
+    return is_found;
+}
+
 static uint64_t sum_of(struct auto_reload *a, const char *path)
 {
     DIR *folder = opendir(path);
@@ -33,8 +43,10 @@ static uint64_t sum_of(struct auto_reload *a, const char *path)
         return sum_of_file(a, AT_FDCWD, path);
     }
     uint64_t sum = 0;
+    bool is_data = shared_folder_is_data(a->agent->config->data_dir, path);
     for (const struct dirent *entry; (entry = readdir(folder)) != NULL;) {
-        sum += fnmatch("*.json", entry->d_name, FNM_PERIOD) == 0 ? sum_of_file(a, dirfd(folder), entry->d_name) : 0;
+        bool is_read = fnmatch("*.json", entry->d_name, FNM_PERIOD) == 0 && !(is_data && is_state(path, entry->d_name));
+        sum += is_read ? sum_of_file(a, dirfd(folder), entry->d_name) : 0;
     }
     closedir(folder);
     return sum;
