@@ -39,6 +39,8 @@ void awaited_note(struct awaited *a, struct hearsay_bytes from, bool is_answer);
 bool awaited_is_complete(const struct awaited *a);
 /* For a pause in the answers: whether anybody may still answer. names gets the silent members, such as "a, b and 3 more". */
 bool awaited_is_anybody(struct awaited *a, bool is_late, char names[AWAITED_TEXT]);
+/* Names on standard error each of the named members that is failed, has left or is unknown, and has sent nothing. */
+void awaited_warn_of_absent(const struct awaited *a);
 /* Says on standard error how many of the addressed members have sent nothing, if there are any. */
 void awaited_warn_of_unheard(const struct awaited *a);
 

@@ -24,6 +24,19 @@ def query_counts_the_members_that_have_not_acknowledged(stage: Stage) -> None:
         assert done.returncode == 0 and "acknowledge" not in done.stderr, (flags, done.stderr)
 
 
+def query_names_a_member_that_it_cannot_reach(stage: Stage) -> None:
+    a = Agent(stage, "a", 1, "--profile", "local").start()
+    b = Agent(stage, "b", 2, "--profile", "local", "--join", a.ip).start()
+    within("a knows b", lambda: b.ip in a.run("members"))
+    b.freeze()
+    within("b has failed", lambda: b.ip in a.run("members", "--status", "failed"))
+
+    for flags in "", "--no-ack", "--format json":
+        done = a.call(f"query --timeout 1s --node a --node b --node c {flags} load")
+        assert done.returncode == 0 and "'a'" not in done.stderr, done
+        assert "'b', whose status is failed" in done.stderr and "'c', whose status is unknown" in done.stderr, done
+
+
 def only_a_change_of_members_rewrites_the_address_book(stage: Stage) -> None:
     book = stage.work / "data/addresses"
     a = Agent(stage, "a", 1, "--data-dir", str(book.parent)).start()
@@ -39,4 +52,5 @@ def only_a_change_of_members_rewrites_the_address_book(stage: Stage) -> None:
     within("the book drops b", lambda: b.ip not in book.read_text())
 
 
-play_side_by_side([query_counts_the_members_that_have_not_acknowledged, only_a_change_of_members_rewrites_the_address_book])
+play_side_by_side([query_counts_the_members_that_have_not_acknowledged, only_a_change_of_members_rewrites_the_address_book,
+                   query_names_a_member_that_it_cannot_reach])
