@@ -17,6 +17,13 @@ spec:
   selector: {app: alertmanager}
   ports: [{port: 9093}]
 ---
+apiVersion: v1
+kind: Service
+metadata: {name: alertmanager-gossip} # one address for all pods, and only for TCP
+spec:
+  selector: {app: alertmanager}
+  ports: [{port: 9094}]
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: alertmanager}
@@ -37,7 +44,8 @@ spec:
           args:
             - --config.file=/etc/alertmanager.yml
             - --storage.path=/dev/shm
-            - --cluster.listen-address=$(POD_IP):9094
+            - --cluster.listen-address=0.0.0.0:9094 # a port forward connects to the pod's loopback address
+            - --cluster.advertise-address=$(POD_IP):9094
             - --cluster.peer=alertmanager-0.alertmanager-operated:9094
             - --cluster.peer=alertmanager-1.alertmanager-operated:9094
             - --cluster.peer=alertmanager-2.alertmanager-operated:9094

@@ -120,6 +120,19 @@ END
     must kubectl create -f $work/volumes.yaml
 }
 
+# Lets the node reach Services, until `kill $proxy`. The flags keep kube-proxy from changing the machine's settings.
+start_proxy() {
+    kube-proxy --kubeconfig "$KUBECONFIG" --proxy-mode nftables --oom-score-adj 0 --conntrack-max-per-core 0 \
+        --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0 >/run/cluster/logs/kube-proxy.log 2>&1 &
+    # shellcheck disable=SC2034 # for the caller
+    proxy=$!
+    ip route replace 10.96.0.0/24 dev pods
+}
+
+proxy_knows_all_pods() { # PORT
+    try nft list table ip kube-proxy && [ "$(grep -c "dnat to .*:$1" $work/out)" -eq 3 ]
+}
+
 # Drops all packets between the first pod and the others that are named, or all other pods.
 cut_off() { # POD [POD...]
     one=$(address "$1") others=10.42.0.2-10.42.0.254

@@ -222,7 +222,42 @@ doctor_on_node() {
     "$build/hearsay" doctor alertmanager-operated.gossip.svc.cluster.local:9094
 }
 
+doctor_at_service() {
+    "$build/hearsay" doctor alertmanager-gossip.gossip.svc.cluster.local:9094
+}
+
+forward() { # POD PORT: to its gossip port, until the pod or the cluster ends
+    kubectl port-forward "$1" "$2:9094" >"$work/forward.$2" 2>&1 &
+    within 'the port forward starts' says '^Forwarding' cat "$work/forward.$2"
+}
+
+# As from a laptop: processes of this group reach no pod's address.
+doctor_outside() { # SEED...
+    nft 'table ip laptop { chain out { type filter hook output priority 0; }; }; flush table ip laptop'
+    nft add rule ip laptop out meta skgid 4242 ip daddr 10.42.0.2-10.42.0.254 drop
+    setpriv --regid 4242 --keep-groups "$build/hearsay" doctor "$@"
+}
+
+# The Service must not pass for a member, and a port forward must not pass for the whole cluster.
+try_healthy_front() {
+    must doctor_at_service
+    said '^3 of 3 .* they agree, but this is only a sample; .* headless Service' || fail 'a healthy cluster behind a Service'
+    must doctor_outside 127.0.0.1:19090
+    said '^1 of 3 .* they agree, but .* no member was reached at its own address' || fail 'a healthy cluster behind a port forward'
+}
+
+try_split_front() {
+    for _ in 1 2 3; do
+        says 'split brain, 2 views: .*alertmanager-2' doctor_at_service || fail 'a split behind a Service'
+        said '^3 of 3 .*: 1 finding' || fail 'the Service is blamed or counted'
+    done
+    must doctor_outside 127.0.0.1:19090
+    said '^1 of 2 .* they agree, but this is only a sample' || fail 'one side of a split passes for the cluster'
+    says 'split brain, 2 views' doctor_outside 127.0.0.1:19090 127.0.0.1:19092 || fail 'a split behind two port forwards'
+}
+
 part_alertmanager() {
+    start_proxy
     echo '{route: {receiver: none}, receivers: [{name: none}]}' >$work/alertmanager.yml
     image alertmanager:1 '"/usr/bin/prometheus-alertmanager"' /usr/bin/prometheus-alertmanager /usr/share/prometheus/alertmanager/*.tmpl \
         $work/alertmanager.yml=/etc/alertmanager.yml
@@ -231,15 +266,21 @@ part_alertmanager() {
     within 'the Alertmanagers meet' says '^3 of 3 .* they agree' doctor_on_node
     must page doctor
     must page inspect
+    within 'the Service leads to all pods' proxy_knows_all_pods 9094
+    forward alertmanager-0 19090
+    forward alertmanager-2 19092
+    try_healthy_front
     cut_off alertmanager-2 alertmanager-0 alertmanager-1
     within 'they forget each other' has_forgotten
     within 'doctor sees the cut' says 'split brain, 2 views: .*alertmanager-2' page doctor
     said "alertmanager-2 is at $(address alertmanager-2):9094," || fail 'no address'
     said 'alertmanager-2.alertmanager-operated.gossip.svc.cluster.local, with the ID' || fail 'no DNS name'
     { said ': 1 finding' && said 'next: Run .hearsay inspect'; } || fail 'wrong advice'
+    try_split_front
     mend
     within 'the cut heals' says '^3 of 3 .* they agree' doctor_on_node
     must kubectl delete -f tests/kubernetes/alertmanager.yaml
+    kill $proxy
 }
 
 part_jobs() {
@@ -303,21 +344,14 @@ reaches_agents() { # COUNT
     [ "$(grep '^"' $work/out | sort -u | wc -l)" -eq "$1" ]
 }
 
-proxy_knows_all_pods() {
-    try nft list table ip kube-proxy && [ "$(grep -c 'dnat to .*:8500' $work/out)" -eq 3 ]
-}
-
-# The node is the client. The flags keep kube-proxy from changing the machine's settings.
+# The node is the client.
 part_sticky() {
-    kube-proxy --kubeconfig "$KUBECONFIG" --proxy-mode nftables --oom-score-adj 0 --conntrack-max-per-core 0 \
-        --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0 >/run/cluster/logs/kube-proxy.log 2>&1 &
-    proxy=$!
-    ip route replace 10.96.0.0/24 dev pods
+    start_proxy
     volumes ReadWriteOnce 3
     must helm install sticky $chart --set existingSecret=hearsay,consul.enabled=true
     must kubectl rollout status --timeout 3m statefulset/sticky-hearsay
     token=$(secret token) service=$(kubectl get service sticky-hearsay-client -o 'jsonpath={.spec.clusterIP}')
-    within 'the Service leads to all pods' proxy_knows_all_pods
+    within 'the Service leads to all pods' proxy_knows_all_pods 8500
     reaches_agents 1 || fail 'the client does not stay with its agent'
     must consul_api PUT agent/service/register '{"Name": "shop", "Check": {"TTL": "1h"}}'
     must consul_api PUT agent/check/pass/service:shop

@@ -14,6 +14,10 @@
 void diagnosis_of_products(const struct census *c, bool is_split, struct findings *f);
 /* Members that advertise a wrong address, and failed ones without any. */
 void diagnosis_of_addresses(const struct census *c, struct findings *f);
+/* This host reaches no member at its own address: that fact, and the members that the views doubt. */
+void diagnosis_of_outside(const struct census *c, struct findings *f);
+/* Part of diagnosis_of_cluster: compares views by their members alone, when it is not known whose they are. Answers whether it is in parts. */
+bool diagnosis_of_unknown_views(const struct census *c, struct findings *f);
 /* Members that the seeds' names do not lead to. */
 void diagnosis_of_seeds(const struct census *c, struct findings *f);
 void diagnosis_of_reach(const struct census *c, struct findings *f);

@@ -20,7 +20,7 @@ static void say_misplaced(const struct census *c, const struct subject *s, struc
     struct finding *one =
         findings_add(f, FINDING_PROBLEM, "address-unreachable",
                      "Set --advertise to an address at which the others reach it, and restart it. If the advertised address "
-                     "is right, open the route and the port to it, for TCP and UDP.",
+                     "is right, open the route, the port and any network policy to it, for TCP and UDP.",
                      "%s %s, but advertises %s, %s", s->name, found, advertised,
                      is_loopback ? "which other hosts cannot reach" : "where this host does not reach it");
 
@@ -31,27 +31,14 @@ static void say_misplaced(const struct census *c, const struct subject *s, struc
     findings_about(f, f->count - 1, s->key);
 }
 
-static void say_outside(const struct census *c, struct findings *f)
-{
-    struct finding *one =
-        findings_add(f, FINDING_WARNING, "outside", "Run doctor inside the members' network. If it fails there too, correct --advertise.",
-                     "this host reaches no member at its advertised address, though the members consider each other alive");
-    for (const struct subject *s = c->subjects; s < c->subjects + c->subject_count; s++) {
-        char advertised[ADDRESS_TEXT_MAX];
-        if (s->advertised != CENSUS_NONE && s->look != CENSUS_NONE) {
-            hearsay_address_text(&c->addresses[s->advertised], advertised, sizeof advertised);
-            finding_show(one, "%s answers at %s, and advertises %s", s->name, c->observations[s->look].address, advertised);
-        }
-    }
-}
-
 /* Without its address, a process that is gone looks the same as one behind a partition. */
 static void say_failed(const struct census *c, uint32_t subject, struct findings *f)
 {
     uint32_t observers = 0, failed = 0;
     for (uint32_t i = 0; i < c->view_count; i++) {
-        observers += census_observes(c, i);
-        failed += census_observes(c, i) && census_claim(c, i, subject).status == HEARSAY_FAILED;
+        bool counts = census_observes(c, i) || (c->is_outside && census_is_anonymous(c, i));
+        observers += counts;
+        failed += counts && census_claim(c, i, subject).status == HEARSAY_FAILED;
     }
     if (failed == 0) {
         return;
@@ -71,10 +58,6 @@ static void say_failed(const struct census *c, uint32_t subject, struct findings
 
 void diagnosis_of_addresses(const struct census *c, struct findings *f)
 {
-    if (c->is_outside) {
-        say_outside(c, f);
-    }
-
     for (uint32_t s = 0; s < c->subject_count; s++) {
         if (c->subjects[s].is_misplaced) {
             say_misplaced(c, &c->subjects[s], f);

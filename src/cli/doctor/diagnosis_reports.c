@@ -33,7 +33,7 @@ struct problem_set diagnosis_of_reports(const struct census *c, struct findings 
     char nodes[PROBLEM_TEXT];
     struct problem_set set = {0};
     for (uint32_t i = 0; i < c->look_count; i++) {
-        if (c->observations[i].report != NULL) {
+        if (census_has_own_report(c, i)) {
             (void)problem_set_add(&set, census_key(c, i), bytes_of_string(c->observations[i].report), 0);
         }
     }

@@ -57,31 +57,49 @@ static void print_incident(struct census *c, const json_t *incident, enum severi
 }
 
 /* A seed may be another address of a member. Its report tells which; without reports, only a surplus of views shows it. */
-static uint32_t count_second_views(const struct census *c, uint32_t members)
+static uint32_t count_second_views(const struct census *c, uint32_t seen, uint32_t members)
 {
-    uint32_t named = 0, seen = census_views(c), surplus = members > 0 && seen > members ? seen - members : 0;
+    uint32_t named = 0, surplus = members > 0 && seen > members ? seen - members : 0;
     for (uint32_t i = 0; i < c->look_count; i++) {
         const struct observation *o = &c->observations[i];
         uint32_t first = o->reporter == CENSUS_NONE ? CENSUS_NONE : c->subjects[o->reporter].look;
-        named += o->is_seen && first != CENSUS_NONE && first != i && c->observations[first].is_seen;
+        named += o->is_seen && !census_is_way_in(c, i) && first != CENSUS_NONE && first != i && c->observations[first].is_seen;
     }
     return named > surplus ? named : surplus;
 }
 
-static void print_text(struct census *c, const struct findings *f, const json_t *incidents)
+static void print_count(const struct census *c)
 {
-    uint32_t seen = census_views(c), members = 0, places = 0;
+    uint32_t seen = 0, members = 0, places = 0;
     for (uint32_t s = 0; s < c->subject_count; s++) {
         members += !c->subjects[s].has_left && c->subjects[s].successor == NULL;
     }
     for (uint32_t i = 0; i < c->look_count; i++) {
-        places += !c->observations[i].is_advertised && !census_is_former_place(c, i);
+        seen += c->observations[i].is_seen && !census_is_way_in(c, i);
+        places += !c->observations[i].is_advertised && !census_is_former_place(c, i) && !census_is_anonymous(c, i);
     }
-    uint32_t twice = count_second_views(c, members);
-    seen -= twice;
+
+    uint32_t twice = count_second_views(c, seen, members);
     places -= twice < places ? twice : places;
-    printf("%u of %u members reported their view%s in %.2f s: ", seen, members > places ? members : places,
+    printf("%u of %u members reported their view%s in %.2f s: ", seen - twice, members > places ? members : places,
            c->look_count > c->view_count ? ", the others were pinged," : "", (double)c->took_us / 1e6);
+}
+
+/* What was not checked, and the way to a full answer; or NULL. */
+static const char *reservation_of(const struct census *c)
+{
+    if (c->is_outside && c->is_sample) {
+        return "this is only a sample, and no member was reached at its own address; for a full answer, use a pod inside the cluster and "
+               "a headless Service";
+    }
+    if (c->is_outside) {
+        return "no member was reached at its own address; for a full answer, use a pod inside the cluster";
+    }
+    return c->is_sample && !c->is_on_device ? "this is only a sample; for a full answer, give a headless Service" : NULL;
+}
+
+static void print_verdict(const struct census *c, const struct findings *f, const json_t *incidents)
+{
     size_t serious = 0;
     for (size_t i = 0; i < json_array_size(incidents); i++) {
         serious += severity_of(f, i) != FINDING_NOTE;
@@ -89,16 +107,31 @@ static void print_text(struct census *c, const struct findings *f, const json_t 
     for (size_t i = 0; i < f->count; i++) {
         serious += f->at[i].severity != FINDING_NOTE && f->at[i].incident < 0 && !f->at[i].is_repeat;
     }
-    const char *headline = diagnosis_headline(f, incidents);
-    if (serious == 0 && seen > 0 && headline != NULL) {
-        printf("they agree, but see the notes: %s\n", headline);
-    } else if (serious == 0 && behind_hubs_count(c) > 0) {
-        printf("they agree; `hearsay status` asks the %u behind hubs\n", behind_hubs_count(c));
-    } else if (serious == 0 && seen > 0) {
-        puts("they agree, and all answer");
+
+    const char *headline = diagnosis_headline(f, incidents), *reservation = reservation_of(c);
+    const char *joint = "; ";
+    if (serious > 0 || census_views(c) == 0) {
+        printf("%zu finding%s", serious, serious == 1 ? "" : "s");
+    } else if (headline != NULL) {
+        printf("they agree, but see the notes: %s", headline);
+    } else if (behind_hubs_count(c) > 0) {
+        printf("they agree; `hearsay status` asks the %u behind hubs", behind_hubs_count(c));
     } else {
-        printf("%zu finding%s\n", serious, serious == 1 ? "" : "s");
+        fputs(reservation == NULL ? "they agree, and all answer" : "they agree", stdout);
+        joint = ", but ";
     }
+
+    if (reservation != NULL) {
+        printf("%s%s", joint, reservation);
+    }
+    putchar('\n');
+}
+
+static void print_text(struct census *c, const struct findings *f, const json_t *incidents)
+{
+    print_count(c);
+    print_verdict(c, f, incidents);
+
     for (enum severity severity = FINDING_PROBLEM; severity <= FINDING_NOTE; severity++) {
         for (size_t i = 0; i < json_array_size(incidents); i++) {
             if (severity_of(f, i) == severity) {
@@ -127,6 +160,7 @@ static void print_json(struct census *c, const struct findings *f, const json_t 
                                                            : s->name),
                          field_str("addr", o->address), field_bool("seen", o->is_seen), field_bool("only_pinged", c->looks[i].is_brief),
                          field_uint("pings", it->pings), field_uint("answered", it->acks), field_str_if_any("dns_name", o->dns_name),
+                         FIELD_IF(o->is_indirect, field_bool("indirect", true)),
                          FIELD_IF(it->acks > 0, field_uint("rtt_us", it->rtt_sum_us / it->acks)),
                          FIELD_IF(it->has_clock, field_int("clock_ahead_ms", it->clock_ahead_ms)),
                          FIELD_IF(o->is_seen, field_uint("members", o->facts.members)),
@@ -163,6 +197,7 @@ static int judge(struct census *c, const struct rings *earlier, bool is_last)
     struct findings f = {.count = 0};
     whereabouts_find(c);
     bool is_split = diagnosis_of_cluster(c, &f);
+    diagnosis_of_outside(c, &f);
     diagnosis_of_addresses(c, &f);
     diagnosis_of_seeds(c, &f);
     diagnosis_of_reach(c, &f);
@@ -250,6 +285,7 @@ const struct command command_doctor = {
     .text = "  Asks the members that the seeds know for their views, compares these and prints findings, worst first, each with its evidence and\n"
             "  what to do next. It does not join the cluster. Each member answers one state sync and three pings. In a cluster of more than 100\n"
             "  members, some are asked for their view and the others are pinged. Exit code 0: healthy, 1: findings, 2: no member could be asked.\n"
+            "  A seed that no member advertises, such as a Service, is asked up to 100 times, since it may lead to several members.\n"
             "  Without seeds it asks the local agent for its addresses, keys and label.\n\n"
             "    hearsay doctor\n"
             "    hearsay doctor --encrypt @cluster.key 10.0.0.1 10.0.0.2\n",

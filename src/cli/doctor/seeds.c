@@ -159,7 +159,7 @@ void seeds_mark(const struct seeds *seeds, struct census *c)
     }
     lists_copy_words(&c->seed_names, &seeds->names);
     for (uint32_t i = 0; i < c->view_count; i++) {
-        if (c->observations[i].seed == 0 && census_observes(c, i)) {
+        if (c->observations[i].seed == 0 && !c->observations[i].is_indirect && census_observes(c, i)) {
             c->observations[i].missed_by = seed_of_peers(c, &c->observations[i]);
         }
     }
