@@ -33,6 +33,8 @@ for package in $(packages 1); do
     [ $found = yes ] || complain "nothing of what $package needs at run time ($depends) is installed in the end"
 done
 
+grep -q -- '--native-file /hearsay/packaging/hardening.ini' $file || complain 'the image is built without hardening'
+
 # what is started stands where it is installed
 prefix=$(grep -o -- '--prefix=[^ ]*' $file | cut -d = -f 2)
 for path in $(sed -n 's/^\(ENTRYPOINT\|HEALTHCHECK CMD\) \["\([^"]*\)".*/\2/p' $file); do
