@@ -15,6 +15,9 @@ for shell in bash zsh fish; do
     "$program" completion $shell >"$work/$shell"
     if command -v $shell >/dev/null; then
         $shell -n "$work/$shell" || complain "$shell finds errors in its completion"
+    elif [ $status = 0 ]; then
+        echo "skipped: $shell is not installed"
+        status=77
     fi
 done
 "$program" completion tcsh 2>/dev/null && complain 'a shell that is not known is refused'

@@ -60,7 +60,7 @@ def a_backup_waits_for_the_reader_of_a_non_blocking_pipe(stage: Stage) -> None:
     a = Agent(stage, "a", 1).start()
     a.run("kv put", "large", "x" * 100_000)
     ours, theirs = os.pipe()
-    fcntl.fcntl(theirs, fcntl.F_SETPIPE_SZ, 4096)
+    fcntl.fcntl(theirs, 1031, 4096)  # F_SETPIPE_SZ, which Python 3.9 does not name
     os.set_blocking(theirs, False)
 
     backup = stage.spawn("backup", [sys.argv[1], "kv", "backup", "--rpc-addr", a.ip, link_to(stage, 1)], stdout=theirs)

@@ -36,9 +36,13 @@ def handlers_run_with_closed_standard_streams(stage: Stage) -> None:
 
 
 def a_host_name_for_rpc_serves_ipv4_clients_too(stage: Stage) -> None:
-    hosts = stage.work / "hosts"
+    hosts = stage.work / "etc/hosts"
+    hosts.parent.mkdir()
     hosts.write_text("::1 both.test outside.test\n127.0.0.9 both.test\n10.9.9.9 outside.test\n")
-    mount(stage, "/etc/hosts", "--bind", hosts)
+    if os.path.exists("/etc/hosts"):
+        mount(stage, "/etc/hosts", "--bind", hosts)
+    else:  # a minimal system
+        mount(stage, "/etc", "-t", "overlay", "-o", f"lowerdir={hosts.parent}:/etc", "overlay")
     subprocess.run("ip addr add 10.9.9.9/32 dev lo".split(), check=True)
 
     for name, four, is_served in ("both.test", "127.0.0.9", True), ("outside.test", "10.9.9.9", False):
