@@ -142,6 +142,14 @@ def a_table_shows_what_follows_a_nul(stage: Stage) -> None:
         within(command, lambda: b"after" in output_of(a, command))
 
 
+def a_long_note_does_not_stop_a_report(stage: Stage) -> None:
+    a = agent(stage).start()
+    a.register({"name": "web", "checks": [{"ttl": "1h"}]})
+    a.run("service warn", "--note", "x" * 100_000 + "end", "web")
+    check = json_of(a, "service checks")["services"][0]["checks"][0]
+    assert check["state"] == "warning" and check["output"].endswith("xend")
+
+
 def a_deep_definition_loses_no_service(stage: Stage) -> None:
     a = agent(stage, "--http-commands", "--data-dir", str(stage.work / "a")).start()
     accepted = set()
@@ -156,4 +164,4 @@ def a_deep_definition_loses_no_service(stage: Stage) -> None:
         assert {service["id"] for service in json_of(a.start(), "service checks")["services"]} == accepted >= {"deep-1000"}
 
 
-play([each_field_is_read_back, a_table_shows_what_follows_a_nul, a_deep_definition_loses_no_service])
+play([each_field_is_read_back, a_table_shows_what_follows_a_nul, a_long_note_does_not_stop_a_report, a_deep_definition_loses_no_service])
