@@ -349,6 +349,43 @@ STORY(overlapping_shards_become_equal_in_the_same_trouble)
     live_through_trouble(c);
 }
 
+/* Each of two nodes divides the table into three shards of its own, and opens them at some moment. The second node begins empty. */
+STORY(shards_with_unequal_borders_become_equal_in_any_order_of_opening)
+{
+    start(c, 2);
+    for (unsigned round = 0; round < 6; round++) {
+        prepare(c, PROGRAMS, 300, UINT64_MAX);
+        rng_init(&chance, story_seed(c) * 100 + round);
+        for (struct program *p = programs; p < programs + PROGRAMS; p += 3) {
+            p[0].options.range.last = rng_next(&chance) / 2;
+            p[1].options.range = (struct hearsay_range){p[0].options.range.last + 1, UINT64_MAX / 2 + 1 + rng_next(&chance) / 4};
+            p[2].options.range.first = p[1].options.range.last + 1;
+        }
+        for (struct program *p = programs; p < programs + PROGRAMS; p++) {
+            p->node = p < programs + 3 ? n1 : n2;
+            p->options.replicas = 2;
+            if (p->node == n1) {
+                fill(p);
+            }
+        }
+
+        for (unsigned opened = 0; opened < PROGRAMS;) {
+            struct program *p = &programs[rng_below(&chance, PROGRAMS)];
+            if (p->set == 0) {
+                open_set(p);
+                opened++;
+                live(c, rng_below(&chance, 2) == 0 ? ms(50) : seconds(5));
+            }
+        }
+        expect_equal_within(c, seconds(60));
+
+        crash(c, everyone);
+        restart(c, everyone);
+        join(c, n2, n1);
+        expect_converged_within(c, seconds(10));
+    }
+}
+
 STORY(writes_that_are_on_their_way_start_no_comparison)
 {
     prepare(c, PROGRAMS, 2000, UINT64_MAX);

@@ -2,6 +2,7 @@
  *
  * The library's list of problems in virtual time, and the pages and the JSON in which agents pass it on.
  */
+#include "core/problems/problem_list.h"
 #include "core/wire/envelope.h"
 #include "agent/peers/documents.h"
 #include "agent/peers/survey.h"
@@ -113,6 +114,20 @@ static void a_flood_of_strangers_is_bounded_and_hides_nothing(void **state)
     hearsay_problems_report(list, world.now, &broken, "", "text", HEARSAY_UNTIL_ENDED);
     assert_ptr_equal(first_after(1)->kind, &broken);
     assert_null(hearsay_problems_next(list, first_after(200)));
+}
+
+static void brief_conditions_that_replace_each_other_show_no_overflow(void **state)
+{
+    static const struct problem_rule rule = {.kind = {"slow", HEARSAY_WARNING, false, ""}, .after_us = 60 * PROBLEM_SECOND};
+    (void)state;
+    for (unsigned second = 0; second < 200; second++) {
+        list->now += PROBLEM_SECOND;
+        for (unsigned i = 0; i < 2 * HEARSAY_PROBLEMS_OF_A_KIND; i++) {
+            REPORT_PROBLEM(list, &rule, NUMBER_PIECE(second / 10 * 100 + i), "text");
+        }
+        problem_list_sweep(list);
+    }
+    assert_int_equal(begun, 0);
 }
 
 static void a_conflict_counts_only_if_the_first_address_lives_on(void **state)
@@ -395,6 +410,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_problem_begins_once_and_ends_when_nobody_renews_it, start, tear_down),
         cmocka_unit_test_setup_teardown(returned_keys_are_counted_and_named_with_their_sender, start, tear_down),
         cmocka_unit_test_setup_teardown(a_flood_of_strangers_is_bounded_and_hides_nothing, start, tear_down),
+        cmocka_unit_test_setup_teardown(brief_conditions_that_replace_each_other_show_no_overflow, start, tear_down),
         cmocka_unit_test_setup_teardown(a_conflict_counts_only_if_the_first_address_lives_on, start, tear_down),
         cmocka_unit_test_setup_teardown(a_conflict_ends_when_the_clone_joins_under_another_name, start, tear_down),
         cmocka_unit_test_setup_teardown(one_refusal_beside_a_healthy_member_ends_early_but_a_series_does_not, start, tear_down),

@@ -742,6 +742,51 @@ static void indexes_and_heaps_shrink_when_most_keys_have_gone(void **state)
     store_deinit(&s);
 }
 
+/* The directory stays large after its keys have gone. If each lookup ran on to the next entry, this would take an hour. */
+static void lookups_do_not_walk_through_empty_buckets(void **state)
+{
+    (void)state;
+    struct store s;
+    struct rng rng;
+    store_start(&s, &memory_system);
+    rng_init(&rng, 1);
+    index_expect(&s.index, 4000000);
+
+    for (unsigned i = 0; i < 1000000; i++) {
+        uint64_t place = rng_next(&rng);
+        assert_null(store_find_place(&s, place));
+        assert_null(store_find_id(&s, place));
+    }
+    store_deinit(&s);
+}
+
+/* If each renewal searched the list of its epoch, this would take minutes. */
+static void renewals_that_come_after_the_expiry_leave_the_same_tree(void **state)
+{
+    (void)state;
+    enum { COUNT = 200000 };
+    struct store stores[2];
+    for (unsigned is_late = 0; is_late < 2; is_late++) {
+        struct store *s = &stores[is_late];
+        store_start(s, &memory_system);
+        for (unsigned i = 0; i < 2 * COUNT; i++) {
+            unsigned number = i % COUNT;
+            struct hearsay_entry entry = {.key = bytes_of(&number, sizeof number), .version = {MOMENT(i / COUNT, 1), 1}};
+            entry.expires_hlc = i < COUNT ? MOMENT(3, 0) : MOMENT(100, 0);
+            while (is_late && i == COUNT && store_expire(s, MOMENT(3, 0))) {
+            }
+            assert_int_equal(give(s, &entry), STORE_NEWER);
+        }
+
+        merkle_seal(&s->merkle, EPOCH_0 + 5);
+        assert_int_equal(s->merkle.unsettled + s->merkle.dropped, 0);
+    }
+
+    assert_true(digest_equal(merkle_root(&stores[0].merkle).sum, merkle_root(&stores[1].merkle).sum));
+    store_deinit(&stores[0]);
+    store_deinit(&stores[1]);
+}
+
 /* Each seal leaves the steady key's newest write waiting, so the journal is never empty. */
 static void the_journal_shrinks_after_a_burst_while_one_key_keeps_changing(void **state)
 {
@@ -785,6 +830,8 @@ int main(void)
         cmocka_unit_test(a_chunk_that_could_not_be_cut_takes_more_keys),
         cmocka_unit_test(any_single_allocation_may_fail),
         cmocka_unit_test(indexes_and_heaps_shrink_when_most_keys_have_gone),
+        cmocka_unit_test(lookups_do_not_walk_through_empty_buckets),
+        cmocka_unit_test(renewals_that_come_after_the_expiry_leave_the_same_tree),
         cmocka_unit_test(the_journal_shrinks_after_a_burst_while_one_key_keeps_changing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

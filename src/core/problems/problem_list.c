@@ -93,9 +93,19 @@ static struct problem_entry *add_problem(struct hearsay_problems *list, const st
     return entry;
 }
 
+/* Brief conditions that keep replacing each other renew the overflow entry, although none of them lasts long enough to be shown. */
+static bool is_idle_overflow(const struct hearsay_problems *list, const struct problem_entry *overflow)
+{
+    const struct problem_entry *shown = list->first;
+    while (shown != NULL && !(shown->is_shown && shown->problem.kind == overflow->problem.kind)) {
+        shown = shown->next;
+    }
+    return shown == NULL && is_problem(overflow, overflow->problem.kind->id, "...");
+}
+
 static void show_problem_if_due(struct hearsay_problems *list, struct problem_entry *entry)
 {
-    if (!entry->is_shown && list->now >= entry->shown_at) {
+    if (!entry->is_shown && list->now >= entry->shown_at && !is_idle_overflow(list, entry)) {
         entry->is_shown = true;
         if (list->observer != NULL) {
             list->observer(list->context, &entry->problem, false);

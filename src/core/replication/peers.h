@@ -36,6 +36,8 @@ struct peer {
     bool is_refusing;               /* its host has refused a connection, and it has not spoken since */
     struct standing_peer standing;
     uint64_t busy_until;            /* attended time; it asked for patience */
+    uint64_t turned_away_at;        /* when we first had no room for its repair … */
+    uint32_t turned_away_salt;      /* … with this salt */
     struct peer_traffic traffic;
 };
 
@@ -79,6 +81,8 @@ uint32_t peers_note_odd_root(struct peers *p, uint32_t peer, uint32_t epoch);
 void peers_clear_odd_roots(struct peers *p, uint32_t peer);
 /* No repair with it begins before this attended time. */
 void peers_pause(struct peers *p, uint32_t peer, uint64_t until);
+/* We have no room for the peer's repair with this salt. Returns for how long it has been asking. */
+uint64_t peers_turn_away(struct peers *p, uint32_t peer, uint32_t salt, uint64_t now);
 void peers_count(struct peers *p, uint32_t peer, struct peer_traffic more);
 
 #endif

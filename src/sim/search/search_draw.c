@@ -140,6 +140,7 @@ static void draw_store_load(struct rng *rng, struct search_draft *draft)
         draft->expired_keys = (uint32_t)fmin(1000U << rng_below(rng, 4), (double)SEARCH_COPIES_EXPIRED / draft->nodes);
     }
     draft->has_store_load = rng_below(rng, 8) == 0;
+    draft->has_store_strain = rng_below(rng, 4) == 0;
 }
 
 /* From a generator of its own, so that the rest of a seed stays what it was. */

@@ -114,14 +114,22 @@ static void hear_rows(struct beacons *b, struct turn *turn, uint32_t peer, const
     }
 }
 
+/* A node that has just started calls the last second sealed, while the writes of that second are still under way. Its first message
+ * brings its sync status. */
+static bool is_timely(const struct peer *p, const struct store_message *m)
+{
+    return !m->has_standing && (p->standing.date_ms != 0 ? m->beacon.epoch >= p->standing.reported_epoch : p->standing.is_matched);
+}
+
 /* Compares the peer's root with ours of the same epoch, and returns true if they are equal. A difference starts a repair. An old root of
  * ours lacks the entries that came late, so it counts as different only several times in a row. */
-static bool hear_beacon(struct beacons *b, struct turn *turn, uint32_t peer, const struct store_message_beacon *beacon)
+static bool hear_beacon(struct beacons *b, struct turn *turn, uint32_t peer, const struct store_message *m)
 {
+    const struct store_message_beacon *beacon = &m->beacon;
     const struct merkle *tree = &b->exchange->replica->store.merkle;
     const struct peer *p = &b->exchange->peers.list[peer];
     if (!p->is_foreign) {
-        replica_follow_seal(b->exchange->replica, turn, beacon->epoch);
+        replica_follow_seal(b->exchange->replica, turn, beacon->epoch, is_timely(p, m));
     }
 
     struct merkle_root root = merkle_root(tree);
@@ -201,8 +209,11 @@ void beacons_on_message(struct beacons *b, struct turn *turn, uint32_t peer, uin
     bool is_behind = hlc_ms(m->head.hlc) + clock->drift_max_ms < hlc_ms(hlc_now(clock, turn->host_now));
 
     /* A peer whose clock is far behind would not follow our purge line, so a match with it must not move the line. */
-    bool is_equal = m->has_beacon && !is_ahead && !is_behind && hear_beacon(b, turn, peer, &m->beacon);
-    if (m->has_beacon && (is_ahead || is_behind)) {
+    bool is_equal = m->has_beacon && !is_ahead && !is_behind && hear_beacon(b, turn, peer, m);
+
+    /* Releases up to 0.11.0 do not follow our seals. With slower rounds, their roots are older than any that we keep. */
+    bool trails = !is_equal && m->beacon.epoch + (uint64_t)MERKLE_ROOTS <= b->exchange->replica->store.merkle.horizon;
+    if (m->has_beacon && (is_ahead || is_behind || trails)) {
         hear_skewed_beacon(b, turn, peer, &m->beacon);
     }
 

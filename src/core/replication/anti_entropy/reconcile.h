@@ -4,6 +4,9 @@
  * all there is to remember: which questions are open. So it repeats lost ones, paces itself (bytes and work per second are options), goes
  * over to a stream when there is much to say, and continues on another when that breaks. A store that is nearly empty asks for whole
  * ranges instead. Whoever is in one comparison yields to no other.
+ *
+ * A node with a full store or disk may hold the only copy of a write, so it goes on comparing, but only gives (tree_diff.h). A peer that
+ * leads must not take such a comparison for a match. So the node answers peers as usual, and yields while its debt of waste lasts (room.h).
  */
 #ifndef HEARSAY_REPLICATION_RECONCILE_H
 #define HEARSAY_REPLICATION_RECONCILE_H
@@ -31,6 +34,7 @@ struct reconcile {
     struct session *sessions; /* repairs that we began */
     uint32_t session_count, session_number, sequence;
     uint64_t deferred_at; /* when we first passed over another site's offer to fill us; 0 = never */
+    uint64_t gave_at;     /* when a session that only gave last came to its end */
     uint32_t led_by;    /* the peer whose repair we answer … */
     uint64_t led_until; /* … and how long that counts; meanwhile we take part in no other */
 };

@@ -11,6 +11,9 @@
  *     RANGE           ENTRIES from there on, and a RANGE with what is left
  *
  * A key whose newest version here is younger than the tree is on its way by gossip: it is offered, but never moved, and counted apart.
+ *
+ * A leader without room *only gives*. It never sends PRINTS, since they make the peer send what we lack. Of the peer's prints it wants only
+ * those of keys that it has, because they may be deletes.
  */
 #ifndef HEARSAY_REPLICATION_TREE_DIFF_H
 #define HEARSAY_REPLICATION_TREE_DIFF_H
@@ -24,6 +27,7 @@ struct compare_tally {
     uint64_t work;      /* nodes and entries looked at */
     uint32_t equal_to;  /* no entry up to this epoch has turned out to be missing on either side */
     uint8_t level;      /* the deepest that either side has described, in bits of the hash */
+    bool only_gives;    /* this node has no room; see above */
 };
 
 /* Lowers tally->equal_to, because one side lacked the version with this timestamp. */

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See room.h.
+ */
+#include "core/store/room.h"
+
+#define ROOM_SPARE_SHARE 20
+#define ROOM_DEBT_US_PER_BYTE 40             /* peers may waste 25 kB a second … */
+#define ROOM_DEBT_MAX_US UINT64_C(45000000)  /* … but one try stays within the minute for which store-full lasts */
+#define ROOM_DISK_DOUBT_US UINT64_C(15000000)
+
+struct usage {
+    uint64_t entries, bytes;
+};
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* `more` is what else must fit beside the entry. */
+static bool fits_beside(const struct room *room, const struct turn *turn, struct room_need need, bool is_own, struct usage more)
+{
+    const struct store *s = room->store;
+    struct usage most = {turn->options->store_entries_max, (uint64_t)turn->options->store_bytes_max_mib << 20};
+    struct usage used = {s->live + s->tombstones + more.entries, s->bytes + more.bytes};
+    if (!is_own) {
+        used.entries -= smaller(s->tombstones, most.entries);
+        used.bytes -= smaller(s->tombstone_bytes, most.bytes);
+    }
+    return (!need.is_new_key || used.entries < most.entries) && (int64_t)used.bytes + need.bytes <= (int64_t)most.bytes;
+}
+
+struct room_need room_need_of(uint64_t size, const struct entry *present)
+{
+    int64_t before = present == NULL ? 0 : present->key_size + (int64_t)present->value_size;
+    return (struct room_need){(int64_t)size - before, present == NULL};
+}
+
+void room_note_refusal(struct room *room, struct room_need need)
+{
+    room->refusals++;
+    room->needed = need;
+}
+
+bool room_admit(struct room *room, const struct turn *turn, struct room_need need, bool is_own)
+{
+    if (fits_beside(room, turn, need, is_own, (struct usage){batches_left(room->batches), room->batches->bytes})) {
+        return true;
+    }
+
+    room_note_refusal(room, need);
+    return false;
+}
+
+bool room_fits(const struct room *room, const struct turn *turn, struct room_need need, bool is_own)
+{
+    return fits_beside(room, turn, need, is_own, (struct usage){0});
+}
+
+bool room_refuses_writes(const struct room *room, const struct turn *turn)
+{
+    return room->refusals > 0 && !room_fits(room, turn, room->needed, true);
+}
+
+/* ---- what repair needs to know ---- */
+
+void room_note_waste(struct room *room, const struct turn *turn, uint64_t bytes)
+{
+    uint64_t debt_us = room_is_in_debt(room, turn) ? room->debt_until - turn->now : 0;
+    room->debt_until = turn->now + smaller(debt_us + bytes * ROOM_DEBT_US_PER_BYTE, ROOM_DEBT_MAX_US);
+}
+
+bool room_is_in_debt(const struct room *room, const struct turn *turn)
+{
+    return turn->now < room->debt_until;
+}
+
+bool room_is_exhausted(const struct room *room, const struct turn *turn, bool keeps_spare)
+{
+    struct usage spare = {turn->options->store_entries_max / ROOM_SPARE_SHARE,
+                          ((uint64_t)turn->options->store_bytes_max_mib << 20) / ROOM_SPARE_SHARE};
+    return room->refusals > 0 && !fits_beside(room, turn, room->needed, false, keeps_spare ? spare : (struct usage){0});
+}
+
+bool room_doubts_disk(const struct room *room, const struct turn *turn)
+{
+    return room->disk_failed_at != 0 && turn->now - room->disk_failed_at < ROOM_DISK_DOUBT_US;
+}

@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A full store or disk is reported, draws little traffic, and recovers.
+ */
+#include "../lib/store_story.h"
+
+#define MB 1000000U
+#define OWN_KEYS 300
+#define FIRST_OWN_KEY 1000000
+
+static void with_small_n3(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->store_bytes_max_mib = number == 3 ? 1 : o->store_bytes_max_mib;
+}
+
+static void with_disk_on_n3(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->store_durable = number == 3;
+}
+
+static void with_1000_entries(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->store_entries_max = 1000;
+}
+
+static void with_1000_entries_on_disk(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_1000_entries(c, o, number);
+    o->store_durable = 1;
+}
+
+static void with_1_mib(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->store_bytes_max_mib = 1;
+}
+
+static void start_three(struct story *c, amend_options *amend)
+{
+    start_with(c, 3, amend);
+    for (unsigned i = 1; i <= 3; i++) {
+        host_of(c, n(i))->is_disk_sound = true;
+    }
+    advance(c, seconds(20));
+}
+
+static uint64_t sent_by_n1_and_n2(struct story *c)
+{
+    const struct host_traffic *a = &host_of(c, n1)->traffic;
+    const struct host_traffic *b = &host_of(c, n2)->traffic;
+    return a->packet_bytes_out + a->stream_bytes_out + b->packet_bytes_out + b->stream_bytes_out;
+}
+
+/* n3 writes some keys while it is cut off, and misses a backlog that it cannot store. */
+static void return_to_backlog(struct story *c, amend_options *amend, unsigned bytes, unsigned size)
+{
+    start_three(c, amend);
+    story_world(c)->options.link.bytes_per_second = 125 * MB;
+    cut(c, n3, everyone);
+    put_keys(c, n3, FIRST_OWN_KEY, OWN_KEYS, 100, ms(1));
+    put_keys(c, n1, 0, bytes / size, size, ms(1));
+    advance(c, seconds(60));
+
+    host_of(c, n3)->is_disk_full = true;
+    uint64_t before = sent_by_n1_and_n2(c);
+    mend(c);
+    advance(c, seconds(120));
+
+    uint64_t rate = (sent_by_n1_and_n2(c) - before) / 120;
+    expect(c, rate <= 200000, "n3 is sent at most 200 kB a second, not %llu", (unsigned long long)rate / 1000);
+    expect_entries_within(c, 0, n1, bytes / size + OWN_KEYS);
+    expect(c, !is_ready(c, n3), "n3 knows that it lacks entries");
+}
+
+static void free_the_disk(struct story *c)
+{
+    host_of(c, n3)->is_disk_full = false;
+    expect_entries_within(c, seconds(20), n3, store_of(c, n1).entries);
+}
+
+STORY(a_full_disk_is_not_sent_a_small_backlog_again_and_again)
+{
+    return_to_backlog(c, with_disk_on_n3, 2 * MB, 200);
+    free_the_disk(c);
+}
+
+STORY(a_full_disk_is_not_sent_a_large_backlog)
+{
+    return_to_backlog(c, with_disk_on_n3, 50 * MB, 20000);
+    free_the_disk(c);
+}
+
+STORY(a_full_disk_fetches_no_large_values)
+{
+    return_to_backlog(c, with_disk_on_n3, 50 * MB, 500000);
+    free_the_disk(c);
+}
+
+STORY(a_full_store_is_not_sent_a_large_backlog)
+{
+    return_to_backlog(c, with_small_n3, 50 * MB, 1000);
+}
+
+STORY(a_full_store_fetches_no_large_values)
+{
+    return_to_backlog(c, with_small_n3, 50 * MB, 100000);
+}
+
+STORY(a_full_store_gets_the_deletes_that_it_has_missed)
+{
+    start_three(c, with_small_n3);
+    put_keys(c, n1, 0, 1500, 1000, ms(1));
+    advance(c, seconds(30));
+
+    cut(c, n3, everyone);
+    for (unsigned key = 0; key < 750; key++) {
+        delete_key(c, n1, key);
+    }
+    advance(c, seconds(30));
+    mend(c);
+    expect_entries_within(c, seconds(30), n3, 750);
+}
+
+STORY(a_requested_repair_with_a_full_member_ends)
+{
+    start_three(c, with_small_n3);
+    put_keys(c, n1, 0, 1500, 1000, ms(1));
+    advance(c, seconds(30));
+
+    expect(c, hearsay_repair(AT(n1), "n3", NULL) == HEARSAY_OK, "the repair begins");
+    host_drain(host_of(c, n1));
+    expect_told_within(c, seconds(20), n1, HEARSAY_REPAIR_DONE, nobody);
+}
+
+STORY(writes_that_only_wait_for_the_disk_do_not_slow_repair_down)
+{
+    start_three(c, with_1000_entries_on_disk);
+    crash(c, n3);
+    put_keys(c, n1, 0, 990, 1000, ms(1));
+    advance(c, seconds(30));
+
+    host_of(c, n3)->disk_delay_us = 20000;
+    restart(c, n3);
+    join(c, n3, n1);
+    expect_entries_within(c, seconds(5), n3, 990);
+}
+
+/* All three write at once, so each store gives its last places to other keys. Then all keys are deleted everywhere. */
+static void overfill_and_delete(struct story *c, unsigned count, size_t key_size)
+{
+    char text[HEARSAY_KEY_MAX] = "";
+    struct hearsay_bytes key = bytes_of(text, key_size);
+    for (unsigned i = 0; i < count; i++) {
+        memcpy(text, &i, sizeof i);
+        (void)!hearsay_put(AT(n(1 + i % 3)), key, bytes_of(NULL, 0), 0, 1, NULL);
+        host_drain(host_of(c, n(1 + i % 3)));
+        advance(c, i % 30 == 29 ? ms(10) : 0);
+    }
+    advance(c, seconds(60));
+    expect(c, !is_ready(c, n1), "the stores refuse each other's entries");
+
+    for (unsigned i = 0; i < 3 * count; i++) {
+        memcpy(text, &(unsigned){i / 3}, sizeof i);
+        (void)!hearsay_delete(AT(n(1 + i % 3)), key, 1, NULL);
+        host_drain(host_of(c, n(1 + i % 3)));
+        advance(c, ms(10));
+    }
+    advance(c, seconds(600));
+
+    for (unsigned i = 1; i <= 3; i++) {
+        expect(c, is_ready(c, n(i)) && store_of(c, n(i)).tombstones == 0, "n%u is ready, and has purged", i);
+        expect(c, try_put(c, n(i), i, 1000, 1) == HEARSAY_OK, "it takes a write");
+    }
+}
+
+STORY(stores_with_too_many_entries_recover_after_deletes)
+{
+    start_three(c, with_1000_entries);
+    overfill_and_delete(c, 1200, 8);
+}
+
+STORY(stores_with_too_many_bytes_recover_after_deletes)
+{
+    start_three(c, with_1_mib);
+    overfill_and_delete(c, 2400, HEARSAY_KEY_MAX);
+}
+
+STORY(a_store_that_refuses_writes_is_reported_until_it_has_room)
+{
+    start_three(c, with_1000_entries_on_disk);
+    put_keys(c, n1, 0, 1000, 10, ms(1));
+    expect(c, !shows_problem_after(c, seconds(10), n1, "store-full", ""), "a store that has refused nothing is no problem");
+
+    expect(c, try_put(c, n1, 1000, 10, 1) == HEARSAY_ERR_STORE_FULL, "it refuses a write");
+    host_of(c, n1)->disk_delay_us = 400000000;
+    put_keys(c, n1, 0, 1, 10, 0);
+    expect(c, shows_problem_after(c, seconds(300), n1, "store-full", "1000 entries"), "five minutes later, beside a busy disk, it says so");
+
+    host_of(c, n1)->disk_delay_us = 0;
+    delete_key(c, n1, 1);
+    expect(c, !shows_problem_after(c, seconds(600), n1, "store-full", ""), "the problem ends after the purge");
+}
+
+static void with_short_patience(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_disk(c, o, number);
+    host_of(c, n(number))->is_disk_sound = true;
+    o->store_entries_max = 100000;
+    o->forget_after_ms = 600000;
+    o->repair_bytes_per_second = 50000;
+}
+
+/* n3 and n4 delete all keys while they are apart from the others, and return after those have purged without them. */
+STORY(two_that_return_with_old_deletes_do_not_purge_them_untold)
+{
+    enum { KEYS = 8000 };
+    start_with(c, 4, with_short_patience);
+    put_keys(c, n1, 0, KEYS + 1, 10, ms(10));
+    advance(c, seconds(200));
+
+    partition(c, n1 | n2, n3 | n4);
+    for (unsigned key = 0; key < KEYS; key++) {
+        delete_key(c, n3, key);
+        advance(c, ms(10));
+    }
+    advance(c, seconds(30));
+    switch_off(c, n3 | n4);
+    advance(c, seconds(2000));
+
+    restart(c, n3 | n4);
+    join(c, n4, n3);
+    advance(c, seconds(20));
+    mend(c);
+    join(c, n3, n1);
+    advance(c, seconds(600));
+    for (unsigned i = 1; i <= 4; i++) {
+        expect_entries_within(c, 0, n(i), 1);
+    }
+}
+
+int main(int argc, char **argv)
+{
+    return story_main(argc, argv);
+}
