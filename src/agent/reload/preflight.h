@@ -8,12 +8,8 @@
 
 #include "agent/config/setup.h"
 
-struct handlers;
-
 /* Is the value of this key HOST[:PORT], or NULL? */
 bool preflight_address(const char *key, const char *value, char *error, size_t size);
-/* Logs a warning for each selector that looks like a pattern. */
-void preflight_warn_of_patterns(const struct handlers *handlers);
 /* Resolves the secrets, and checks the parts and the options of the node. */
 bool preflight_all(struct config *config, char *error, size_t size);
 

@@ -142,6 +142,7 @@ def a_bare_maint_says_what_it_has_done(stage: Stage) -> None:
 def a_star_in_a_selector_is_named(stage: Stage) -> None:
     for selector in "judge:*.tar", "item:*.tar", "user:deploy-*", "query:*":
         assert f"'{selector}' matches only this exact name" in warnings_of(stage, event_handlers=[f"{selector}=true"])
+    assert "'user:v*'" in warnings_of(stage, event_handlers=["member-join,user:v*,user:b=true"])
     assert warnings_of(stage, event_handlers=["*=true", "judge:app.tar=ls *"]) == ""
 
     a = Agent(stage, "a", 1, "--items-dir", str(stage.work / "items"), "--event-handler", "judge:*.tar=false").start()
