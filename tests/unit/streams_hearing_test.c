@@ -72,8 +72,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-/* Says it on the late stream, and then answers until the node has nothing more to fetch. The last answer ends the stream while it is read.
- */
+/* Says it on the late stream, and then answers until the node has nothing more to fetch. The line then waits briefly for more. */
 static void say_last_words(const struct writer *message, unsigned questions)
 {
     assert_false(message->is_full);
@@ -85,6 +84,8 @@ static void say_last_words(const struct writer *message, unsigned questions)
         neighbour_writes_frame(&play, fetching, writer_bytes(&answer));
         neighbours_take(&play);
     }
+
+    neighbours_wait(&play, 100000);
     assert_true(has_ended);
 }
 
