@@ -92,7 +92,8 @@ static void nothing_takes_long(void **state)
 static void repeats_are_compiled_once(void **state)
 {
     (void)state;
-    static const char *const nested[] = {"((((){1000}){1000}){1000}){1000}", "(((b{0}){1000}){1000,}){1000}", "((((?i)){1000}){1000}a){900}"};
+    static const char *const nested[] = {"((){1000}){1000}", "((((){1000}){1000}){1000}){1000}",
+                                         "(((b{0}){1000}){1000,}){1000}", "((((?i)){1000}){1000}a){900}"};
     for (size_t i = 0; i < sizeof nested / sizeof nested[0]; i++) {
         assert_in_range(expression_count_steps(bytes_of_text(nested[i]), bytes_of_text("")).compiling, 1, 10000);
     }
