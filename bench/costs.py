@@ -148,7 +148,8 @@ def items_sent_again(many: Agent, few: Agent) -> None:
 
     send(many, ITEMS)
     send(few, ITEMS // 10)
-    ours, theirs = many.cpu_s(lambda: send(many, ITEMS)), few.cpu_s(lambda: [send(few, ITEMS // 10) for _ in range(3)]) / 3
+    ours = many.cpu_s(lambda: send(many, ITEMS))
+    theirs = sum(few.cpu_s(lambda: send(few, ITEMS // 10)) for _ in range(3)) / 3
     row(f"sending {ITEMS} items again", "ms", ours * 1e3, f"{ITEMS // 10} items", theirs * 1e3, most=15)
 
 
