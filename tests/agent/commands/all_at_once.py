@@ -37,8 +37,11 @@ class Fleet:
 
     def once(self, command: str, *words: str) -> list[Done]:
         """In the words, % stands for the name of the agent."""
+        def run_at(a: Agent) -> Done:
+            return a.call(command, *(word.replace("%", a.name) for word in words))
+
         with ThreadPoolExecutor(len(self.agents)) as pool:
-            return list(pool.map(lambda a: a.call(command, *(word.replace("%", a.name) for word in words)), self.agents))
+            return list(pool.map(run_at, self.agents))
 
     def twice(self, command: str, *words: str, excuse: str = "") -> list[Done]:
         """All must succeed, or give the excuse. Returns the results of the second round."""

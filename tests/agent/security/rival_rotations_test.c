@@ -4,8 +4,8 @@
  * by one, and a member reads only what is encrypted with a key that it has. A seed decides the order of all deliveries.
  * Each command has a thread, but only one thread runs at a time. HEARSAY_ORDERS=10 tries ten times as many orders.
  *
- * One limit is known, and HEARSAY_ORDERS=20 shows it. Three rotations to keys that were all installed beforehand can still split the cluster,
- * if a removal stalls between two members while both rivals switch.
+ * One limit is known, and HEARSAY_ORDERS=20 shows it. Three rotations to keys that were all installed beforehand can still split the
+ * cluster, if a removal stalls between two members while both rivals switch.
  */
 #include "cli/base/command.h"
 #include "cli/keys/keyring.h"
