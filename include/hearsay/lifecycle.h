@@ -52,7 +52,7 @@ enum hearsay_seed_kind {
 
 /* Gives the node a list of `count` seeds. The host keeps their texts under *ticket until HEARSAY_SEEDS_DROPPED. In each round it gets
  * HEARSAY_RESOLVE_SEED for the seeds, and then HEARSAY_ROUND_DONE. has_names: some are host names, whose answers may lag. A repeated list
- * replaces the earlier repeated ones once these have reached somebody. */
+ * replaces the earlier repeated ones once these have joined. The last list that has joined goes on until a newer one has joined. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_add_seeds(struct hearsay_node *node, uint64_t now, enum hearsay_seed_kind kind,
                                                              uint32_t count, bool has_names, bool replay, uint32_t *ticket);
 /* Sets the pause between two rounds; 0, the default, repeats none. */

@@ -17,6 +17,7 @@
 
 #include "allocator_counting.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define MANY 500
@@ -115,6 +116,36 @@ static void a_table_that_gets_no_memory_stays_as_it_was(void **state)
     for (uint32_t i = 0; i < count; i++) {
         assert_int_equal(table_find(&t, name_of(NULL, i)), i);
     }
+    table_deinit(&t);
+}
+
+static char hosts[1000][16];
+static unsigned looks;
+
+static struct hearsay_bytes counted_host(const void *owner, uint32_t number)
+{
+    (void)owner;
+    looks++;
+    return bytes_of_string(hosts[number]);
+}
+
+static void numbered_names_do_not_crowd_a_table(void **state)
+{
+    (void)state;
+    struct table t;
+    table_init(&t, &memory_system, 12345, counted_host, NULL);
+    for (uint32_t i = 0; i < 1000; i++) {
+        (void)snprintf(hosts[i], sizeof hosts[i], "compute-%03u.eu", i);
+        assert_true(table_reserve(&t));
+        table_insert(&t, i);
+    }
+
+    looks = 0;
+    for (uint32_t i = 0; i < 1000; i++) {
+        table_remove(&t, i);
+        table_insert(&t, i);
+    }
+    assert_in_range(looks / 1000, 1, 15);
     table_deinit(&t);
 }
 
@@ -218,6 +249,7 @@ int main(void)
         cmocka_unit_test(timers_fire_in_order_of_time_though_set_and_cancelled_at_random),
         cmocka_unit_test(a_table_finds_exactly_what_was_put_in_and_not_taken_out),
         cmocka_unit_test(a_table_that_gets_no_memory_stays_as_it_was),
+        cmocka_unit_test(numbered_names_do_not_crowd_a_table),
         cmocka_unit_test(chance_is_xoshiro256_starstar),
         cmocka_unit_test(chance_below_a_bound_favours_nobody),
         cmocka_unit_test(base64_is_that_of_rfc_4648),

@@ -5,8 +5,8 @@
 #include "core/store/room.h"
 
 #define ROOM_SPARE_SHARE 20
-#define ROOM_DEBT_US_PER_BYTE 40             /* peers may waste 25 kB a second … */
-#define ROOM_DEBT_MAX_US UINT64_C(45000000)  /* … but one try stays within the minute for which store-full lasts */
+#define ROOM_DEBT_US_PER_BYTE 40            /* peers may waste 25 kB a second … */
+#define ROOM_DEBT_MAX_US UINT64_C(45000000) /* … but one try stays within the minute for which store-full lasts */
 #define ROOM_DISK_DOUBT_US UINT64_C(15000000)
 
 struct usage {

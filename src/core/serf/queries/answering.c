@@ -326,7 +326,7 @@ bool answering_send(struct queries *q, const struct membership *b, struct turn *
     if (asker == MEMBERS_NONE || !address_same_place(members_address(&b->members, asker), &query->address)) {
         turn->counters->drop_address++;
     } else if (asker == b->members.self) {
-        asking_on_response(q, turn, &self->address, &m.response);
+        asking_on_response(q, turn, &b->members, &m.response);
     } else {
         send_user(turn, &query->address, writer_bytes(&w));
         send_through_relays(b, turn, query, asker, writer_bytes(&w));

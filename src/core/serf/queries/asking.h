@@ -13,8 +13,8 @@
 hearsay_err asking_begin(struct queries *q, struct turn *turn, const struct membership *b, enum query_kind kind,
                          const struct hearsay_question *question, struct buffer *room, struct serf_query *query, uint32_t *ticket);
 bool asking_is_open(const struct queries *q, enum query_kind kind);
-/* An ack or an answer came. place: ours among the members. */
-void asking_on_response(struct queries *q, struct turn *turn, const struct hearsay_address *place, const struct serf_response *response);
+/* An ack or an answer came. */
+void asking_on_response(struct queries *q, struct turn *turn, const struct members *m, const struct serf_response *response);
 /* Reminds the members that owe a reply, or ends the query if its time is over. */
 void asking_on_timer(struct queries *q, const struct history *notices, const struct membership *b, struct turn *turn, uint32_t ticket);
 /* Queries about keys no longer wait for a member that has failed or left. They still count it as missing. */

@@ -19,6 +19,7 @@ struct own_query {
     enum query_kind kind;
     uint32_t members, acks, answers, errors, agreeing, refusals;
     uint32_t awaited; /* answers that end a query about keys: fewer than `members` once a silent one is gone */
+    uint64_t owed;    /* about keys: the sum of the hashes of all who were counted in `members`, less those of all who have answered */
     uint64_t *seen;   /* hashes, lowest bit: of an ack; 0 = free; open addressing, at most 3/4 full */
     uint32_t seen_capacity;
     uint32_t *silent; /* slots of the members that are meant and owe a reply; NULL until the first round */
