@@ -407,7 +407,8 @@ def send() -> None:
     before = cpu_s(servers)
     output(PROGRAM, "send", "--rpc-addr", f"{servers[0].address}:7373", work / "item")
     assert all((work / server.address / "item").stat().st_size == size for server in servers)
-    row(f"a byte of {size >> 20} MiB to {copies} agents", "ns CPU", (cpu_s(servers) - before) * 1e9 / size / copies, "floor", floor, 1.5)
+    row(f"a byte of {size >> 20} MiB to {copies} agents", "ns CPU", (cpu_s(servers) - before) * 1e9 / size / copies, "floor", floor,
+        3.3 if IS_QUICK else 1.5)  # the floor of a small file is lower
 
 
 def packet() -> None:

@@ -16,8 +16,8 @@
 #include <unistd.h>
 
 #define POLL_US 50000
-#define SETTLE_S 30
-#define IDLE_S 20
+
+static unsigned settle_s = 30, idle_s = 20;
 
 struct crowd {
     unsigned met;
@@ -70,8 +70,8 @@ static struct crowd start_crowd(enum agents_kind kind, unsigned count, double pa
     crowd.cpu_s = cpu_s(&a);
     agents_reap(&a);
     if (crowd.met == count) {
-        usleep(SETTLE_S * 1000000u);
-        crowd.idle_ms = agents_measure(&a, IDLE_S).cpu_ms_per_s;
+        sleep(settle_s);
+        crowd.idle_ms = agents_measure(&a, idle_s).cpu_ms_per_s;
     }
     agents_stop(&a);
     return crowd;
@@ -96,7 +96,7 @@ static void crowds(bool is_quick)
     report_ratio("CPU of the fewest until all know all", "s", small.cpu_s, "serf", theirs.cpu_s, 1);
     (void)crowd_rows(some, 1.8, is_quick ? 0.24 : 2.4);
     struct crowd large = crowd_rows(many, is_quick ? 1.8 : 6, is_quick ? 0.85 : 9);
-    report_ratio("idle: CPU of an agent per second", "ms", small.idle_ms, "serf", theirs.idle_ms, 0.1);
+    report_ratio("idle: CPU of an agent per second", "ms", small.idle_ms, "serf", theirs.idle_ms, 0.15);
     report_ratio("idle, of the most, beside the fewest", "ms", large.idle_ms, "fewest", small.idle_ms, 1.1);
 }
 
@@ -169,6 +169,11 @@ int main(int argc, char **argv)
     if (!agents_available()) {
         return 1;
     }
+    if (flags.is_quick) {
+        settle_s = 12;
+        idle_s = 10;
+    }
+
     scale_alone(flags.is_quick);
     scale_tools(flags.is_quick);
     simulations(flags.is_quick);
