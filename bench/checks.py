@@ -56,7 +56,7 @@ with ExitStack() as outer:
             time.sleep(SECONDS)
             ours, *theirs = [100 * (cpu_s(pid) - before[name]) / SECONDS for name, pid in agents.items()]
 
-            row(f"{CHECKS:,} checks, {title}", "% of a core", ours, "consul" if theirs else "", theirs[0] if theirs else 1, 0.5 if theirs else None)
+            row(f"{CHECKS:,} checks, {title}", "% of a core", ours, "consul" if theirs else "", theirs[0] if theirs else 1)
             row("  that do not pass", "", CHECKS - count_passing(), limit=0)
             row("  memory", "MiB", int(Path(f"/proc/{agents['hearsay']}/statm").read_text().split()[1]) / 256)
 

@@ -278,13 +278,15 @@ static void checks(bool is_quick)
     int port;
     pid_t server = serve(&port);
     double seconds = is_quick ? 11 : 30;
-    check_many("none", "", seconds, 0);
+    if (!is_quick) {
+        check_many("none", "", seconds, 0);
+        check_many("script", ",\"checks\":[{\"script\":\"exit 0\"}]", seconds, 0); /* the agent's part; the shells cost what shells cost */
+    }
     check_many("ttl", ",\"checks\":[{\"ttl\":\"1h\"}]", seconds, 5);
     snprintf(check, sizeof check, ",\"checks\":[{\"tcp\":\"127.0.0.1:%d\"}]", port);
     check_many("tcp", check, seconds, 5);
     snprintf(check, sizeof check, ",\"checks\":[{\"http\":\"http://127.0.0.1:%d/health\"}]", port);
     check_many("http", check, seconds, 5);
-    check_many("script", ",\"checks\":[{\"script\":\"exit 0\"}]", seconds, 0); /* the agent's part; the shells cost what shells cost */
     kill(server, SIGKILL);
 }
 

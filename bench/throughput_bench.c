@@ -253,7 +253,7 @@ static void run(const char *command)
 }
 
 /* Seconds from the end of the cut. Serf's connections do not come from the agent's address, so all connections between agents are cut. */
-static double after_cut(enum agents_kind kind, const char *type)
+static double after_cut(enum agents_kind kind, const char *type, unsigned patience_s)
 {
     char command[400];
     uint64_t heard_at = 0;
@@ -265,17 +265,17 @@ static double after_cut(enum agents_kind kind, const char *type)
              " add rule cut in ip protocol udp ip saddr %s drop; add rule cut in ip protocol udp ip daddr %s drop'",
              last.at->address, last.at->address);
     run(command);
-    (void)(type[0] == 'q' ? rpc_query(&a.at->rpc, h.name, CUT_S + CUT_PATIENCE_S) : rpc_event(&a.at->rpc, h.name));
+    (void)(type[0] == 'q' ? rpc_query(&a.at->rpc, h.name, CUT_S + patience_s) : rpc_event(&a.at->rpc, h.name));
     sleep(CUT_S);
     run("nft delete table cut");
     uint64_t back_at = clock_us();
-    agents_listen(&last, clock_seconds(CUT_PATIENCE_S), seen_hear, seen_by_all, &h);
+    agents_listen(&last, clock_seconds(patience_s), seen_hear, seen_by_all, &h);
     agents_stop(&a);
-    return heard_at == 0 ? CUT_PATIENCE_S : (double)(heard_at - back_at) / 1e6;
+    return heard_at == 0 ? patience_s : (double)(heard_at - back_at) / 1e6;
 }
 
 /* From here on, the benchmark has a network of its own. */
-static void cuts(void)
+static void cuts(unsigned patience_s)
 {
     if (unshare(CLONE_NEWNET) != 0) {
         fputs("bench throughput: skips the cuts, because only root can create a network namespace\n", stderr);
@@ -284,8 +284,10 @@ static void cuts(void)
     run("ip link set lo up");
     for (unsigned i = 0; i < 2; i++) {
         const char *type = i == 0 ? "user" : "query";
-        double ours = after_cut(AGENTS_HEARSAY, type), theirs = after_cut(AGENTS_SERF, type);
-        report_ratio(i == 0 ? "event after a cut (40 = never)" : "query after a cut (40 = never)", "s", ours, "serf", theirs, NAN);
+        double ours = after_cut(AGENTS_HEARSAY, type, patience_s), theirs = after_cut(AGENTS_SERF, type, patience_s);
+        char what[64];
+        snprintf(what, sizeof what, "%s after a cut (%u = never)", i == 0 ? "event" : "query", patience_s);
+        report_ratio(what, "s", ours, "serf", theirs, NAN);
         report_limit("the same", "s", ours, 5);
     }
 }
@@ -304,6 +306,6 @@ int main(int argc, char **argv)
     overload(5, (struct load){.rate = 2000, .senders = SENDERS_MAX, .seconds = 2 * seconds, .patience = 22});
     overload(AGENTS_MAX, (struct load){.rate = 2000, .senders = SENDERS_MAX, .seconds = 2 * seconds, .patience = 22});
     overload(5, (struct load){.rate = 50000, .senders = 1, .seconds = seconds, .patience = 60});
-    cuts();
+    cuts(flags.is_quick ? 8 : CUT_PATIENCE_S);
     return report_end();
 }
