@@ -12,13 +12,12 @@ import table
 from stage import within
 
 name, peer, key_file, hub = sys.argv[1:]
-node = hearsay.Node(name, advertise="none", keys=[base64.b64decode(Path(key_file).read_text())])
+node = hearsay.Node(name, advertise="none", seeds=[hub], keys=[base64.b64decode(Path(key_file).read_text())])
 rows = table.Items(":memory:")
 replica = hearsay.ReplicatedSet(node, "rows", rows, last=2**63 - 1, replicas=2)
 for change in rows.commit(table.WRITE, [(*table.parse(f"{name} value".encode()), replica.moment())]):
     replica.change(*change)
 
-table.join(node, [hub])
 within("it has both rows", lambda: len(list(rows.list(0, 2**63 - 1, 3))) >= 2)
 print("has both rows", flush=True)
 
