@@ -22,7 +22,7 @@ from rows import IS_QUICK, PROGRAM, missed, row
 ROUNDS = 3 if IS_QUICK else 9
 LARGE_VALUES, LARGE_BYTES = 100, 99_999  # a multiple of three, so that their base64 can be joined
 SMALL_VALUES, INSTANCES, WATCHERS, WRITES = 30_000, 300, 1000, 200
-ITEMS, SERVICES, HEARTBEATS = 900, 4000, 2000
+ITEMS, SERVICES, HEARTBEATS = 100 if IS_QUICK else 900, 4000, 2000
 
 
 class Agent:
