@@ -4,8 +4,7 @@
  * by one, and a member reads only what is encrypted with a key that it has. A seed decides the order of all deliveries.
  * Each command has a thread, but only one thread runs at a time. HEARSAY_ORDERS=10 tries ten times as many orders.
  *
- * One limit is known, and HEARSAY_ORDERS=20 shows it. Three rotations to keys that were all installed beforehand can still split the
- * cluster, if a removal stalls between two members while both rivals switch.
+ * With --limit it shows the one known limit instead, which HEARSAY_ORDERS=20 also meets.
  */
 #include "cli/base/command.h"
 #include "cli/keys/keyring.h"
@@ -31,6 +30,7 @@
 #define KEYS 26 /* a key is a letter */
 #define ALL_MEMBERS ((1u << MEMBERS) - 1)
 #define OLD_KEY ('m' - 'a')
+#define FIRST_SPLIT 3479 /* a seed. Later ones are tried if a change has shifted the orders */
 
 enum keys { RANDOM, GIVEN, INSTALLED_BEFORE, THE_SAME };
 
@@ -365,13 +365,34 @@ static void rotations_beside_a_failed_member_leave_room(void **state)
     assert_true(rotates_alone(KEYS - 1));
 }
 
-int main(void)
+/* Keys that were all installed beforehand do not announce their rotations, so the rivals meet only after their switches. A removal then
+ * stalls between two members while both rivals switch. */
+static void three_rivals_with_installed_keys_can_split_the_cluster(void **state)
 {
+    (void)state;
+    const char *fault = NULL;
+    for (uint64_t seed = FIRST_SPLIT; seed < FIRST_SPLIT + 20000 && fault == NULL; seed++) {
+        set_up(seed);
+        start_all(3, INSTALLED_BEFORE);
+        run_to_end(3);
+        fault = fault_of_outcome(3, INSTALLED_BEFORE);
+    }
+
+    assert_non_null(fault);
+    assert_string_equal(fault, "the cluster is split");
+}
+
+int main(int argc, char **argv)
+{
+    const struct CMUnitTest limits[] = {cmocka_unit_test(three_rivals_with_installed_keys_can_split_the_cluster)};
     const struct CMUnitTest tests[] = {cmocka_unit_test(two_rivals), cmocka_unit_test(several_rivals),
                                        cmocka_unit_test(more_rivals_than_a_keyring_holds),
                                        cmocka_unit_test(rotations_beside_a_failed_member_leave_room)};
     if (freopen("/dev/null", "w", stdout) == NULL) { /* the commands print their steps */
         return 1;
+    }
+    if (argc > 1 && strcmp(argv[1], "--limit") == 0) {
+        return cmocka_run_group_tests(limits, NULL, NULL);
     }
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
