@@ -99,6 +99,36 @@ STORY(a_full_disk_fetches_no_large_values)
     free_the_disk(c);
 }
 
+/* The size of the value stands for the health. */
+static void publish_services(struct story *c, size_t size)
+{
+    for (char key[] = "_service/n1/a"; key[12] <= 'z'; key[12]++) {
+        expect(c, hearsay_put(AT(n1), bytes_of_string(key), bytes_of("12345678", size), 0, 1, NULL) == HEARSAY_OK, "it publishes %s", key);
+        host_drain(host_of(c, n1));
+    }
+}
+
+STORY(a_full_disk_gets_the_changes_of_health_that_it_has_missed)
+{
+    start_three(c, with_disk_on_n3);
+    publish_services(c, 4);
+    put_keys(c, n1, FIRST_OWN_KEY, 2000, 100, ms(1));
+    advance(c, seconds(10));
+
+    host_of(c, n3)->is_disk_full = true;
+    put_keys(c, n1, 0, 10000, 200, ms(1));
+    cut(c, n3, everyone);
+    publish_services(c, 8);
+    advance(c, seconds(20));
+    mend(c);
+    advance(c, seconds(30));
+
+    struct hearsay_entry entry;
+    for (char key[] = "_service/n1/a"; key[12] <= 'z'; key[12]++) {
+        expect(c, hearsay_get(host_of(c, n3)->node, bytes_of_string(key), &entry) && entry.value.size == 8, "n3 has the new %s", key);
+    }
+}
+
 STORY(a_full_store_is_not_sent_a_large_backlog)
 {
     return_to_backlog(c, with_small_n3, 50 * MB, 1000);
