@@ -154,6 +154,37 @@ STORY(a_full_store_gets_the_deletes_that_it_has_missed)
     expect_entries_within(c, seconds(30), n3, 750);
 }
 
+static void with_10000_entries(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->store_entries_max = 10000;
+}
+
+/* Both sides of a partition fill up with keys of their own, and n1 deletes some that both have. */
+STORY(two_full_stores_get_each_others_deletes)
+{
+    struct hearsay_entry entry;
+    start_with(c, 2, with_10000_entries);
+    put_keys(c, n1, 0, 5000, 100, ms(1));
+    advance(c, seconds(10));
+
+    cut(c, n2, everyone);
+    put_keys(c, n1, 10000, 5000, 500, 0);
+    put_keys(c, n2, 20000, 5000, 500, 0);
+    for (unsigned key = 0; key < 20; key++) {
+        delete_key(c, n1, key);
+    }
+    advance(c, seconds(20));
+
+    uint64_t before = sent_by_n1_and_n2(c);
+    mend(c);
+    advance(c, seconds(60));
+    for (unsigned key = 0; key < 20; key++) {
+        expect(c, !hearsay_get(host_of(c, n2)->node, key_number(key), &entry), "n2 has deleted key %u", key);
+    }
+    expect(c, sent_by_n1_and_n2(c) - before < UINT64_C(60) * 200000, "they send each other little");
+}
+
 STORY(a_requested_repair_with_a_full_member_ends)
 {
     start_three(c, with_small_n3);

@@ -13,7 +13,7 @@
  * A key whose newest version here is younger than the tree is on its way by gossip: it is offered, but never moved, and counted apart.
  *
  * A leader without room *only gives*. It never sends PRINTS, since they make the peer send what we lack. Of the peer's prints it wants only
- * those of keys that it has, because they may be deletes.
+ * those of keys that it has, because they may be deletes. If the peer has no room either, the leader stops giving, and only asks for those.
  */
 #ifndef HEARSAY_REPLICATION_TREE_DIFF_H
 #define HEARSAY_REPLICATION_TREE_DIFF_H
@@ -28,6 +28,7 @@ struct compare_tally {
     uint32_t equal_to;  /* no entry up to this epoch has turned out to be missing on either side */
     uint8_t level;      /* the deepest that either side has described, in bits of the hash */
     bool only_gives;    /* this node has no room; see above */
+    bool is_peer_full;  /* the peer has none either */
 };
 
 /* Lowers tally->equal_to, because one side lacked the version with this timestamp. */
