@@ -211,6 +211,32 @@ STORY(a_member_whose_disk_hangs_does_not_flood_itself)
     request_repair_beside_hanging_disk(c, n2, "n1");
 }
 
+STORY(members_that_wait_for_a_hanging_disk_still_repair_each_other)
+{
+    start_stores(c, 3, with_disk_on_n2);
+    story_world(c)->options.link.bytes_per_second = 125000000;
+    put_keys(c, n1, 100000, 12000, 10, 0);
+    advance(c, seconds(10));
+    cut(c, n2, everyone);
+    put_keys(c, n1, 0, 70000, 600, 0);
+    advance(c, seconds(40));
+
+    host_of(c, n2)->disk_delay_us = 1000000000;
+    mend(c);
+    for (unsigned i = 1; i <= 3; i += 2) {
+        for (unsigned tries = 0; hearsay_repair(AT(n(i)), "n2", NULL) != HEARSAY_OK; advance(c, ms(1))) {
+            expect(c, tries++ < 60000, "the repair begins");
+        }
+        host_drain(host_of(c, n(i)));
+    }
+    advance(c, seconds(90));
+
+    cut(c, n3, n1);
+    put_keys(c, n1, 200000, 1, 10, seconds(60));
+    mend(c);
+    expect_entries_within(c, seconds(15), n3, store_of(c, n1).entries);
+}
+
 /* ---- clocks ---- */
 
 /* All nodes write twice a second. */
