@@ -249,6 +249,21 @@ STORY(stores_with_too_many_bytes_recover_after_deletes)
     overfill_and_delete(c, 2400, HEARSAY_KEY_MAX);
 }
 
+STORY(a_store_beyond_its_limit_takes_writes_that_add_nothing)
+{
+    start_three(c, with_small_n3);
+    put_keys(c, n3, FIRST_OWN_KEY, 1000, 100, ms(1));
+    for (unsigned key = 1; key < 1000; key++) {
+        delete_key(c, n3, FIRST_OWN_KEY + key);
+    }
+    put_keys(c, n1, 0, 1500, 1000, ms(1));
+    advance(c, seconds(10));
+
+    expect(c, store_of(c, n3).bytes > 1U << 20, "its peers have taken it beyond the limit");
+    expect(c, try_put(c, n3, FIRST_OWN_KEY, 100, 1) == HEARSAY_OK, "it renews a key");
+    expect(c, try_put(c, n3, FIRST_OWN_KEY, 101, 1) == HEARSAY_ERR_STORE_FULL, "it refuses a larger value");
+}
+
 STORY(a_store_that_refuses_writes_is_reported_until_it_has_room)
 {
     start_three(c, with_1000_entries_on_disk);

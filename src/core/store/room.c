@@ -28,7 +28,9 @@ static bool fits_beside(const struct room *room, const struct turn *turn, struct
         used.entries -= smaller(s->tombstones, most.entries);
         used.bytes -= smaller(s->tombstone_bytes, most.bytes);
     }
-    return (!need.is_new_key || used.entries < most.entries) && (int64_t)used.bytes + need.bytes <= (int64_t)most.bytes;
+
+    bool has_bytes = need.bytes <= 0 || used.bytes + (uint64_t)need.bytes <= most.bytes; /* peers may have taken us beyond the limit */
+    return has_bytes && (!need.is_new_key || used.entries < most.entries);
 }
 
 struct room_need room_need_of(uint64_t size, const struct entry *present)
