@@ -220,6 +220,47 @@ STORY(a_lone_node_joins_the_replacement_of_its_lost_seed)
     expect_agree_within(c, seconds(30), n2 | n3);
 }
 
+/* The crashed `who` starts empty at the address of the only seed, and n4 joins it before the seed's former peers do. */
+static void let_a_newcomer_come_first(struct story *c, nodes who, enum hearsay_data data)
+{
+    begin(c, 3, 1, 5000);
+    start_apart(c, 2);
+    crash(c, n1 | n5);
+    advance(c, seconds(30));
+
+    if (who == n1) {
+        restart(c, n1);
+    } else {
+        restart_at_address_of(c, who, n1);
+    }
+    hearsay_set_cluster(host_of(c, who)->node, (struct hearsay_cluster_id){2, 8}, HEARSAY_CLUSTER_NEW, NULL);
+    hearsay_describe_data(host_of(c, who)->node, data, NULL);
+
+    partition(c, who | n4, n2 | n3);
+    hearsay_describe_data(host_of(c, n4)->node, HEARSAY_DATA_NONE, NULL);
+    join(c, n4, who);
+    expect_agree_within(c, seconds(5), who | n4);
+    mend(c);
+}
+
+STORY(a_group_returns_to_its_wiped_seed_that_a_newcomer_has_joined_first)
+{
+    let_a_newcomer_come_first(c, n1, HEARSAY_DATA_NONE);
+    expect_converged_within(c, seconds(45));
+}
+
+STORY(a_group_refuses_an_empty_cluster_without_the_name_of_its_seed)
+{
+    let_a_newcomer_come_first(c, n5, HEARSAY_DATA_NONE);
+    expect_never_sees_for(c, LONG_AWAY, n2 | n3, n4 | n5, ALIVE);
+}
+
+STORY(a_group_refuses_a_cluster_with_data_that_has_the_name_of_its_seed)
+{
+    let_a_newcomer_come_first(c, n1, HEARSAY_DATA_HELD);
+    expect_never_sees_for(c, LONG_AWAY, n2 | n3, n1 | n4, ALIVE);
+}
+
 STORY(a_host_that_joined_once_refuses_a_lone_stranger_with_data)
 {
     begin(c, 2, 1, 0);
