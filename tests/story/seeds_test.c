@@ -121,6 +121,24 @@ STORY(an_empty_seed_behind_the_balancer_is_found_in_the_next_rounds)
     expect_converged_within(c, 2 * ms(ROUND_MS));
 }
 
+STORY(a_seed_that_replaces_a_failed_one_is_found_although_only_one_member_has_the_balancer)
+{
+    begin(c, 40);
+    struct world *world = story_world(c);
+    uint32_t balancer = world_add_place(world);
+    listed[listed_count++] = world_address(balancer);
+    world->places[balancer] = host_of(c, n1)->number;
+    join(c, from_to(3, 39), n1);
+    retry_join(c, n2);
+    advance(c, seconds(60));
+
+    /* The balancer leads to the cluster once more, before it learns of the new seed. */
+    switch_off(c, n3);
+    advance(c, seconds(120));
+    world->places[balancer] = host_of(c, n(40))->number;
+    expect_sees_within(c, ms(ROUND_MS) + seconds(5), n2, n(40), ALIVE);
+}
+
 STORY(a_name_with_a_second_address_of_each_host_does_not_triple_the_traffic)
 {
     begin(c, 60);
