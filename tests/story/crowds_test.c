@@ -88,7 +88,8 @@ STORY(our_tombstone_does_not_make_serf_bury_a_restarted_member)
         join(c, n8, n2);
         advance(c, seconds(10));
         expect(c, times_told(c, except(n8), HEARSAY_MEMBER_FAILED, n8) == verdicts, "nobody reports the running n8 as failed");
-        expect_sees(c, everyone, n8, ALIVE);
+        expect_sees(c, n1, n8, ALIVE);
+        expect_sees_within(c, seconds(120), everyone, n8, ALIVE); /* Serf's gossip can miss a member, until a state sync */
     }
 }
 
