@@ -10,7 +10,8 @@ strace -o /dev/null true || skip 'strace is missing, or may not trace'
 mkdir -p "$work/build/examples/demo" "$work/tmp"
 
 # Without the filter, strace stops a process at every system call, and on a busy machine an agent then needs seconds for an answer.
-trace="strace -D -f --seccomp-bpf -A -o '$work/ends.log'"
+# Each process gets a file of its own, since strace writes the line of a call in two parts, and another process could come between them.
+trace="strace -D -ff --seccomp-bpf -o '$work/trace'"
 
 # Gives the demo a version of this program in which a system call fails.
 refuse() { # FILE CALL ERROR
@@ -54,10 +55,10 @@ alive=$("$program" members --status alive | wc -l)
 stayers=$(cat "$work"/tmp/*/*.pid) || fail 'the demo has left no pid files'
 act 'the printed command stops the agents' sh -c "$(grep '^  kill ' "$work/demo.log")"
 
-act 'an option was refused' has_line "$work/ends.log" 'EPERM.*INJECTED'
+act 'an option was refused' grep -q 'EPERM.*INJECTED' "$work"/trace.*
 [ "$alive" = 5 ] || fail "$alive of 5 agents have stayed"
 within 'the agents stop' not "$program" members
 for stayer in $stayers; do
-    within "process $stayer has ended" has_line "$work/ends.log" "(^|[^0-9])$stayer +[+]{3} "
+    within "process $stayer has ended" has_line "$work/trace.$stayer" '[+]{3} (exited|killed) '
 done
-act 'none has crashed' not has_line "$work/ends.log" 'killed by SIG(ILL|TRAP|ABRT|BUS|FPE|SEGV)'
+act 'none has crashed' not grep -Eq 'killed by SIG(ILL|TRAP|ABRT|BUS|FPE|SEGV)' "$work"/trace.*
