@@ -233,7 +233,7 @@ static void let_a_newcomer_come_first(struct story *c, nodes who, enum hearsay_d
     } else {
         restart_at_address_of(c, who, n1);
     }
-    hearsay_set_cluster(host_of(c, who)->node, (struct hearsay_cluster_id){2, 8}, HEARSAY_CLUSTER_NEW, NULL);
+    hearsay_set_cluster(host_of(c, who)->node, (struct hearsay_cluster_id){host_wall_ms(host_of(c, who)), 8}, HEARSAY_CLUSTER_NEW, NULL);
     hearsay_describe_data(host_of(c, who)->node, data, NULL);
 
     partition(c, who | n4, n2 | n3);
@@ -259,6 +259,45 @@ STORY(a_group_refuses_a_cluster_with_data_that_has_the_name_of_its_seed)
 {
     let_a_newcomer_come_first(c, n1, HEARSAY_DATA_HELD);
     expect_never_sees_for(c, LONG_AWAY, n2 | n3, n1 | n4, ALIVE);
+}
+
+/* n1, the only seed of n2 and n3, moves to the cluster of n4 and n5, which is long established but stores nothing. */
+static void move_the_only_seed(struct story *c, bool leaves)
+{
+    begin(c, 3, 1, 5000);
+    start_apart(c, 2);
+    for (unsigned i = 4; i <= 5; i++) {
+        hearsay_set_cluster(host_of(c, n(i))->node, (struct hearsay_cluster_id){2, 8}, HEARSAY_CLUSTER_KNOWN, NULL);
+        hearsay_describe_data(host_of(c, n(i))->node, HEARSAY_DATA_NONE, NULL);
+    }
+    join(c, n5, n4);
+
+    if (leaves) {
+        leave(c, n1);
+        advance(c, seconds(10));
+    }
+    crash(c, n1);
+    advance(c, seconds(20));
+
+    partition(c, n1 | n4 | n5, n2 | n3); /* they would join n1 in the moment in which it is alone */
+    restart(c, n1);
+    hearsay_set_cluster(host_of(c, n1)->node, (struct hearsay_cluster_id){3, 9}, HEARSAY_CLUSTER_NEW, NULL);
+    hearsay_describe_data(host_of(c, n1)->node, HEARSAY_DATA_NONE, NULL);
+    join(c, n1, n4);
+    expect_agree_within(c, seconds(5), n1 | n4 | n5);
+    mend(c);
+}
+
+STORY(a_group_does_not_follow_its_seed_that_has_moved_to_a_cluster_without_data)
+{
+    move_the_only_seed(c, true);
+    expect_never_sees_for(c, seconds(120), n2 | n3, n4 | n5, ALIVE);
+}
+
+STORY(a_group_refuses_an_older_cluster_without_data_at_the_name_and_address_of_its_failed_seed)
+{
+    move_the_only_seed(c, false);
+    expect_never_sees_for(c, seconds(120), n2 | n3, n4 | n5, ALIVE);
 }
 
 STORY(a_host_that_joined_once_refuses_a_lone_stranger_with_data)
