@@ -257,6 +257,7 @@ int main(int argc, char **argv)
     if (pipe(ready) != 0) {
         die("no pipe");
     }
+    report_use_one_core(true);
     pid_t server = fork();
     if (server == 0) {
         serve(ready[1]);

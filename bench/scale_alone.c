@@ -206,7 +206,9 @@ void scale_alone(bool is_quick)
         exit(1);
     }
     report_progress("services");
+    report_use_one_core(true);
     double few = register_services(is_quick ? 50 : 500), many = register_services(is_quick ? 400 : 4000);
+    report_use_one_core(false);
     report_ratio("register 8 times the services, on disk: CPU", "ms", many, "an eighth", few, PROPORTION);
     report_progress("deleted keys");
     list_deleted(is_quick ? 100000 : 1000000);
