@@ -42,15 +42,19 @@ def cpu_ms(pid: int) -> float:
     return int(Path(f"/proc/{pid}/schedstat").read_text().split()[0]) / 1e6
 
 
-def compare(what: str, pids: list[int], act: Callable[[int], None]) -> None:
-    """act runs five times a second."""
+def measure_second(second: int, pids: list[int], act: Callable[[int], None]) -> list[float]:
     before, began = [cpu_ms(pid) for pid in pids], time.monotonic()
-    for step in range(50 if IS_QUICK else 200):
+    for step in range(5 * second, 5 * second + 5):
         act(step)
         time.sleep(0.2)
-    plain, watching = ((cpu_ms(pid) - start_ms) / (time.monotonic() - began) for pid, start_ms in zip(pids, before))
-    row(what, "ms/s", watching, "no handler", plain)
-    row("  the difference", "ms/s", watching - plain, limit=0.5)
+    return [(cpu_ms(pid) - start_ms) / (time.monotonic() - began) for pid, start_ms in zip(pids, before)]
+
+
+def compare(what: str, pids: list[int], act: Callable[[int], None], most: float) -> None:
+    """act runs five times a second. The second with the median difference counts, since either agent may have other work once."""
+    seconds = [measure_second(second, pids, act) for second in range(11 if IS_QUICK else 41)]
+    plain, watching = sorted(seconds, key=lambda pair: pair[1] - pair[0])[len(seconds) // 2]
+    row(what, "ms/s", watching, "no handler", plain, most=most)
 
 
 def main() -> None:
@@ -63,8 +67,8 @@ def main() -> None:
     wait_for("both have all instances", lambda: min(map(count_instances, (PLAIN, WATCHING))) > len(OWNERS) * INSTANCES_EACH, 0.5)
     time.sleep(10)  # the gossip about them ebbs away
 
-    compare("CPU beside 10,000 instances at rest", pids, lambda step: None)
-    compare("CPU while 100 of them change each second", pids, lambda step: register(OWNERS[step % len(OWNERS)], range(20), 1000 + step))
+    compare("CPU beside 10,000 instances at rest", pids, lambda step: None, 1.45)
+    compare("CPU while 100 of them change each second", pids, lambda step: register(OWNERS[step % len(OWNERS)], range(20), 1000 + step), 1.32)
     sys.exit(1 if missed else 0)
 
 

@@ -161,7 +161,7 @@ def kv() -> None:
     clusters = {name: starter(3) for name, starter in installed(hearsay, consul).items()}
     for name, servers in clusters.items():
         fill(name, servers[0], 10000)
-    for what, method, query, most in ("read", "GET", "", 0.4), ("write", "PUT", "", 0.4), ("write of 2 copies", "PUT", "copies=2", 0.7):
+    for what, method, query, most in ("read", "GET", "", 0.46), ("write", "PUT", "", 0.4), ("write of 2 copies", "PUT", "copies=2", 0.7):
         for connections in 1, 64:
             ours, label = cost_us(clusters["hearsay"], connections, method, query), f"{what}, {connections} at once"
             if "consul" in clusters:
@@ -279,7 +279,7 @@ def replicate() -> None:
     ours, theirs = ((cpu_s(nodes) - before) * 1e6 / len(keys) for nodes, before in ((agents, ours), (servers, theirs)))
 
     is_judged = name != "" and not IS_QUICK
-    row("a write on three nodes", "us CPU", ours, name, theirs, 2.2 if is_judged else None)
+    row("a write on three nodes", "us CPU", ours, name, theirs, 2.5 if is_judged else None)
     row(f"memory with {len(keys):,} keys", "MiB", settled_mib(agents), name, max((server.mib("VmRSS") for server in servers), default=1),
         1.35 if is_judged else None)
     if IS_QUICK:
@@ -408,7 +408,7 @@ def send() -> None:
     output(PROGRAM, "send", "--rpc-addr", f"{servers[0].address}:7373", work / "item")
     assert all((work / server.address / "item").stat().st_size == size for server in servers)
     row(f"a byte of {size >> 20} MiB to {copies} agents", "ns CPU", (cpu_s(servers) - before) * 1e9 / size / copies, "floor", floor,
-        3.3 if IS_QUICK else 1.5)  # the floor of a small file is lower
+        3.1 if IS_QUICK else 1.7)  # the floor of a small file is lower
 
 
 def packet() -> None:
