@@ -261,16 +261,18 @@ STORY(a_group_refuses_a_cluster_with_data_that_has_the_name_of_its_seed)
     expect_never_sees_for(c, LONG_AWAY, n2 | n3, n1 | n4, ALIVE);
 }
 
-/* n1, the only seed of n2 and n3, moves to the cluster of n4 and n5, which is long established but stores nothing. */
+/* n1, the only seed of n2 and n3, moves to the cluster of n4 and n5, which stores nothing. Only a leave tells when exactly n1 was lost. */
 static void move_the_only_seed(struct story *c, bool leaves)
 {
     begin(c, 3, 1, 5000);
     start_apart(c, 2);
+    struct hearsay_cluster_id id = {leaves ? host_wall_ms(host_of(c, n4)) : 2, 8};
     for (unsigned i = 4; i <= 5; i++) {
-        hearsay_set_cluster(host_of(c, n(i))->node, (struct hearsay_cluster_id){2, 8}, HEARSAY_CLUSTER_KNOWN, NULL);
+        hearsay_set_cluster(host_of(c, n(i))->node, id, HEARSAY_CLUSTER_KNOWN, NULL);
         hearsay_describe_data(host_of(c, n(i))->node, HEARSAY_DATA_NONE, NULL);
     }
     join(c, n5, n4);
+    advance(c, seconds(10));
 
     if (leaves) {
         leave(c, n1);
