@@ -153,6 +153,8 @@ static int follow(struct rollout *r)
         bool is_confirmed = t.unsupported == 0 || t.unsupported == last.unsupported; /* one answer may be lost */
         bool is_over = t.busy == 0 && is_confirmed && !report->is_joining;
         bool is_late = clock_now_us() - progress_at > r->timeout_ms * 1000;
+        last = t;
+
         if (is_overtaken(r, &t) && !is_late && turn_to_newer_withdrawal(r, report)) {
             holders_free(report);
             report = NULL;
@@ -165,7 +167,6 @@ static int follow(struct rollout *r)
         size_t all = t.kept + t.busy + t.refusing + t.broken;
         snprintf(what, sizeof what, "fetched; %zu of %zu nodes are done", t.kept, all);
         rollout_show_progress(r, what, t.bytes, report->size * all);
-        last = t;
     }
 }
 
