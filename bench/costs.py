@@ -177,7 +177,12 @@ def consul_agent(number: int) -> Agent:
 resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
 small_entries(Agent(1))
 large_values(Agent(2))
+
+cores = os.sched_getaffinity(0)
+os.sched_setaffinity(0, {max(cores)})  # on two cores, the agent and json.dumps can be slowed down unequally
 list_of_services(Agent(3))
+os.sched_setaffinity(0, cores)
+
 writes_beside_watchers(Agent(4), Agent(5))
 items_sent_again(Agent(6, "--items-dir", work / "items-6"), Agent(7, "--items-dir", work / "items-7"))
 heartbeats(consul_agent(8), consul_agent(9))

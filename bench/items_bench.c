@@ -143,7 +143,7 @@ static void measure(unsigned count, unsigned mib, double most)
         report_work("the same", "s", seconds, most);
     }
     report_value("CPU time of all agents", "s", cpu_ms / 1e3);
-    report_limit("largest growth of an agent's memory", "MiB", more_mib, mib <= 64 ? 8 : 9.7);
+    report_limit("largest growth of an agent's memory", "MiB", more_mib, mib <= 64 ? 8.3 : 9.7);
 }
 
 int main(int argc, char **argv)

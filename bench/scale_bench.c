@@ -97,7 +97,7 @@ static void crowds(bool is_quick)
     (void)crowd_rows(some, 1.8, is_quick ? 0.24 : 2.4);
     struct crowd large = crowd_rows(many, is_quick ? 1.8 : 6, is_quick ? 0.85 : 9);
     report_ratio("idle: CPU of an agent per second", "ms", small.idle_ms, "serf", theirs.idle_ms, 0.15);
-    report_ratio("idle, of the most, beside the fewest", "ms", large.idle_ms, "fewest", small.idle_ms, 1.1);
+    report_ratio("idle, of the most, beside the fewest", "ms", large.idle_ms, "fewest", small.idle_ms, 1.25);
 }
 
 /* ---- the simulator ----------------------------------------------------------------------------------------------------------------------

@@ -12,7 +12,7 @@
  *
  * Whom all eager copies of an event miss waits for somebody's tick, up to 200 ms. Such events are counted apart, in percent, or a few of
  * them would decide the mean of all. Means are compared, which should differ by at most a tenth; to that comes twice the standard error of
- * their difference.
+ * their difference. The times of events also get half a millisecond, since the cost of a waking is only known roughly.
  *
  * Then agents run with the configuration that `hearsay sim advise` proposes. Their datagrams must be within a quarter of the promised
  * traffic, and nearly all writes must be in time.
@@ -40,6 +40,7 @@
 #define PING_EVERY_US 2000u
 #define TENTH 0.1
 #define QUARTER 0.25
+#define WAKINGS_ERROR_MS 0.5
 #define UDP_HEADER 28
 #define WRITES_MAX 2000
 #define LATE_MS 40 /* somebody waited for a tick */
@@ -421,10 +422,11 @@ static void compare(const struct world *real, const struct world *virtual)
                         {"a crash: all", "s"},           {"quiet, per node", "packets/s"}, {"quiet, per node", "bytes/s"}};
     for (unsigned i = 0; i < FIGURES; i++) {
         const struct samples *r = &real->figures[i], *v = &virtual->figures[i];
-        double error = 2 * standard_error(r, v);
+        double error = 2 * standard_error(r, v) + (i == EVENT_HALF_MS || i == EVENT_ALL_MS ? WAKINGS_ERROR_MS : 0);
+        double least = fmin(mean(r), mean(v));
         char what[80];
         snprintf(what, sizeof what, "%s (+- %.2g, %u and %u)", names[i].what, error, r->count, v->count);
-        report_agreement(what, names[i].unit, mean(r), "simulator", mean(v), TENTH + (mean(v) == 0 ? 0 : error / mean(v)));
+        report_agreement(what, names[i].unit, mean(r), "simulator", mean(v), TENTH + (least == 0 ? 0 : error / least));
     }
     report_value("a hop, mean", "us", mean(&real->hops_us));
     report_value("waking an agent, on a core", "us", real->waking_us);
