@@ -10,6 +10,8 @@
 
 #include "neighbours.h"
 
+#define DISTANT_US 50000U /* a line to a distant member of an older release ends with its last answer */
+
 static struct neighbours play;
 static uint32_t opened;   /* the newest stream of the node … */
 static uint32_t fetching; /* … and the one on which it waits for a value */
@@ -57,6 +59,7 @@ static int start_fetching(void **state)
     neighbours_wait(&play, 0);
     assert_int_not_equal(opened, 0);
     fetching = opened;
+    neighbours_wait(&play, DISTANT_US);
     hearsay_stream_connected(play.node, play.now, fetching);
     neighbours_take(&play);
     neighbours_wait(&play, UINT64_C(1000) * play.options.stream_timeout_ms - 20000);
@@ -72,7 +75,8 @@ static int tear_down(void **state)
     return 0;
 }
 
-/* Says it on the late stream, and then answers until the node has nothing more to fetch. The line then waits briefly for more. */
+/* Says it on the late stream, and then answers until the node has nothing more to fetch. The last answer ends the stream while it is read.
+ */
 static void say_last_words(const struct writer *message, unsigned questions)
 {
     assert_false(message->is_full);
@@ -84,8 +88,6 @@ static void say_last_words(const struct writer *message, unsigned questions)
         neighbour_writes_frame(&play, fetching, writer_bytes(&answer));
         neighbours_take(&play);
     }
-
-    neighbours_wait(&play, 100000);
     assert_true(has_ended);
 }
 
