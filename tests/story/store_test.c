@@ -1070,6 +1070,30 @@ STORY(an_equal_peer_whose_clock_is_a_little_ahead_seldom_seems_to_differ)
     expect(c, stale <= 200, "few of 7,600 looks find an old root that was not compared, not %u", stale);
 }
 
+static void with_slow_seals_on_n1(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->store_interval_ms = number == 1 ? 3000 : o->store_interval_ms;
+}
+
+/* A node does not follow the seals of a peer that it has only just met. It keeps that peer's root until it has sealed the epoch too. */
+STORY(a_root_that_has_come_too_early_is_compared_later)
+{
+    struct hearsay_store_peer peer;
+    start_apart_with(c, 2, with_slow_seals_on_n1);
+    advance(c, seconds(30));
+    join(c, n2, n1);
+    advance(c, seconds(1));
+
+    cut(c, n1, n2);
+    expect(c, hearsay_next_store_peer(at(c, n1), &(size_t){0}, &peer), "n1 lists n2");
+    expect(c, peer.root_epoch > peer.equal_epoch, "the last root of n2 has come too early");
+
+    advance(c, seconds(15));
+    expect(c, hearsay_next_store_peer(at(c, n1), &(size_t){0}, &peer), "n1 still lists n2");
+    expect(c, peer.root_epoch == peer.equal_epoch, "n1 has found that root equal to its own");
+}
+
 /* ---- agents that are replaced, restored and restarted ----------------------------------------------------------------------------- */
 
 static void with_quick_purge(struct story *c, struct hearsay_options *o, unsigned number)
