@@ -34,6 +34,15 @@ def is_alive(pid) -> bool:
         return False
 
 
+def open_files(pid: int) -> set[str]:
+    """What the descriptors of a process point to. It may close one while we read them."""
+    files = set()
+    for descriptor in Path(f"/proc/{pid}/fd").iterdir():
+        with suppress(FileNotFoundError):
+            files.add(os.readlink(descriptor))
+    return files
+
+
 def kill_all_in(directory: Path) -> None:
     """Kills the processes that the test's agents have left behind, as systemd does with a control group."""
     for pid in (int(name) for name in os.listdir("/proc") if name.isdigit()):

@@ -9,7 +9,7 @@ import signal
 import socket
 from pathlib import Path
 
-from scripted import SAY, SLOW, Host, expect, is_alive, play_all, test, words, write_program
+from scripted import SAY, SLOW, Host, expect, is_alive, open_files, play_all, test, words, write_program
 from own_host import CONTAINER, need_containers
 from stage import Agent, within
 
@@ -45,7 +45,7 @@ def another_user_holds_no_handler_up(stage):
     a = Host(stage, f"user={SAY}", data_dir=None).start()
     a.send("first")
     expect("first")
-    sockets = {os.path.realpath(fd).rpartition("/")[2] for fd in Path(f"/proc/{a.process.pid}/fd").iterdir()}
+    sockets = open_files(a.process.pid)
     rows = [line.split() for line in Path("/proc/net/unix").read_text().splitlines() if "@hearsay/handler" in line]
     claim, = (row[7] for row in rows if f"socket:[{row[6]}]" in sockets)
     a.stop()
