@@ -96,16 +96,17 @@ unfolds() { # an answer may be late, and the diagnosis may be about a later paus
 within "more lines with --all" unfolds
 grep -Eq '\(also h' "$work/out" && fail "--all gathers: $(cat "$work/out")"
 
-# intended; h6 may still suspect h2 from its isolation, and the goodbye of a suspect may also be a force-leave
-trusts_h2() { # NUMBER
-    grep 'serf: [A-Za-z]*: h2 ' "$work/h$1.log" | tail -n 1 | grep -qv Suspect
-}
-for number in 1 3 5 6; do
-    within "h$number does not suspect h2" trusts_h2 $number
+# Intended. The leaver is a newcomer: h6 has missed the others while it was cut off, and the goodbye of a member that somebody has
+# missed may also be a force-leave.
+ours h9 9
+answers 9
+calls 9 1
+for number in 1 2 3 5 6; do
+    within "h$number sees h9" sees $number h9 alive
 done
-"$HEARSAY" leave -rpc-addr="$net.2:7373" >/dev/null || fail leave
-within "h2 leaves" sees 1 h2 left
-within "a goodbye" why 0 '^h2 left the cluster itself' h2
+"$HEARSAY" leave -rpc-addr="$net.9:7373" >/dev/null || fail leave
+within "h9 leaves" sees 1 h9 left
+within "a goodbye" why 0 '^h9 left the cluster itself' h9
 "$HEARSAY" force-leave -rpc-addr="$net.1:7373" h4 >/dev/null || fail force-leave
 within "h4 is made to leave" sees 1 h4 left
 within "a forced leave" why 0 '^h4 was removed with force-leave' h4
@@ -114,7 +115,7 @@ within "a forced leave" why 0 '^h4 was removed with force-leave' h4
 ours h8 8
 answers 8
 calls 8 1
-for number in 1 3 5 6; do
+for number in 1 2 3 5 6; do
     within "h$number sees h8" sees $number h8 alive
 done
 freeze "$pid"
@@ -123,7 +124,7 @@ kill -KILL "$pid"
 is_down() {
     sees "$1" h8 left || sees "$1" h8 failed
 }
-for number in 1 3 5 6; do
+for number in 1 2 3 5 6; do
     within "h$number gives h8 up" is_down $number
 done
 if sees 1 h8 failed; then # as in Serf, a state sync can revoke the force-leave of a living member
