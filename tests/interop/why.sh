@@ -87,8 +87,8 @@ mend
 within "h6 is back" sees 1 h6 alive
 expect 0 '^h6 was (cut off from the network, and is back|frozen)' h6
 
-# what all say is one line, unless all lines are wanted
-within "all tell that h6 joined" why 0 'joined: .* \(also h[0-9](, h[0-9]){0,2}( and [0-9] more)?(, within [0-9]+[sm])?\)$' h6
+# what all say is one line, unless all lines are wanted; on a busy machine it also names an observer that was paused
+within "all tell that h6 joined" why 0 'joined: .* \(also h[0-9](, h[0-9]){0,2}( and [0-9] more)?(, within [0-9]+[sm])?\)(; h[0-9] .*)?$' h6
 folded=$(wc -l <"$work/out")
 unfolds() { # an answer may be late, and the diagnosis may be about a later pause
     why 0 'member-failed +failed: ' --all h6 && [ "$(wc -l <"$work/out")" -gt "$folded" ]
