@@ -116,16 +116,17 @@ def a_frozen_member_is_named(stage: Stage) -> None:
 
 
 def reachability_names_an_ack_from_a_member_that_is_not_alive(stage: Stage) -> None:
-    """While the command waits for the frozen member, one that is leaving acknowledges too."""
-    a, b = cluster(stage, "ab", *NEVER_FAILS, "--set", "query_timeout_mult=300")
-    c = Agent(stage, "c", 3, "--join", a.ip, "--set", "leave_propagate_ms=600000").start()
-    within("a knows c", lambda: c.ip in a.run("members"))
-    c.process.send_signal(signal.SIGINT)
-    within("c is on its way out", lambda: c.ip not in a.run("members", "--status", "alive"))
+    """While the command waits for the frozen b, c acknowledges too, although it was being removed when the command began."""
+    a, b, c = cluster(stage, "abc", *NEVER_FAILS, "--set", "query_timeout_mult=300")
+    c.freeze()
+    a.run("force-leave", c.name)
+    within("c is on its way out", lambda: c.ip in a.run("members", "--status", "leaving"))
 
     b.freeze()
     log = stage.work / "reachability.log"
     test = stage.spawn(log, [sys.argv[1], "reachability", "--verbose", "--rpc-addr", f"{a.ip}:7373"])
+    within("the command has listed the members", lambda: "live members: 2" in log.read_text())
+    c.thaw()
     within("c acknowledges", lambda: "Ack from 'c'" in log.read_text())
     b.thaw()
     assert test.wait(PATIENCE_S) == 1 and "Acks from non-live nodes:\n\tc\n" in log.read_text()
