@@ -341,7 +341,7 @@ STORY(one_lost_write_is_found_and_costs_little)
     expect(c, bytes <= 1100, "repair took at most 1,100 bytes, not %" PRIu64, bytes);
 }
 
-#define ENTRY_BYTES 98 /* as put_many's move, with a prefix of six letters: internals/store-wire.md */
+#define ENTRY_BYTES 98 /* allowed for an entry of put_many with a prefix of six letters, which takes 93: internals/store-wire.md */
 
 /* What was sent by these nodes so far. */
 struct sent {
@@ -432,7 +432,8 @@ STORY(two_nodes_that_repair_each_other_move_what_differs_once)
     expect_equal_within(c, seconds(10), 1, 2);
     advance(c, seconds(5));
     sent = sent_since(c, 1, 2, &sent);
-    uint64_t named = sent.repair_bytes - sent.entries * ENTRY_BYTES, lost = SUM(c, 1, 2, drop_not_durable) - before;
+    uint64_t moved = sent.entries * ENTRY_BYTES, named = sent.repair_bytes > moved ? sent.repair_bytes - moved : 0;
+    uint64_t lost = SUM(c, 1, 2, drop_not_durable) - before;
     if (lost > 0) {
         return; /* a disk of these fails to write now and then: then all that it lost comes again */
     }
