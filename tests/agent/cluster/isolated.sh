@@ -41,7 +41,7 @@ done
 
 mend
 within "n1 is ready again" ready 1
-gauge 1 0 || fail "n1 is still isolated"
+within "the isolation of n1 ends" gauge 1 0 # one answer makes it ready, but the end takes more
 within "n1 gives the all-clear" has_line "$work/n1.log" 'no longer isolated'
 within "n1 knows all again" knows 1 4
 exit 0
