@@ -134,6 +134,34 @@ static void a_list_tells_whether_the_host_keeps_the_ring(void **state)
     }
 }
 
+/* Returns whether the host is asked to save the ring. */
+static bool ask_to_remove(const struct parts *p, uint8_t number)
+{
+    uint8_t request[128], room[256];
+    struct hearsay_key key = key_of(number);
+    struct writer payload = writer_of(request, sizeof request), w = writer_of(room, sizeof room);
+    bool is_changed;
+    serf_inner_put_key_request(&payload, bytes_of(key.bytes, key.size));
+    assert_true(keyring_answer(&ring, &p->options, bytes_of_string("_serf_remove-key"), writer_bytes(&payload), 1000, &w, &is_changed));
+    return is_changed;
+}
+
+static void a_removal_is_saved_again_until_the_host_has_kept_it(void **state)
+{
+    struct parts *p = *state;
+    p->options.keyring_durable = 1;
+    begin(2);
+    assert_false(ask_to_remove(p, 9));
+
+    assert_true(ask_to_remove(p, 2));
+    ring.last_change = 8;
+    keyring_on_saved(&ring, 7);
+    assert_true(ask_to_remove(p, 2));
+
+    keyring_on_saved(&ring, 8);
+    assert_false(ask_to_remove(p, 2));
+}
+
 static void a_list_too_long_says_how_much_of_it_is_there(void **state)
 {
     struct parts *p = *state;
@@ -210,6 +238,7 @@ int main(void)
                                        TEST(a_full_ring_takes_no_more_and_odd_sizes_never),
                                        TEST(a_key_that_is_given_twice_is_there_once),
                                        TEST(a_list_tells_whether_the_host_keeps_the_ring),
+                                       TEST(a_removal_is_saved_again_until_the_host_has_kept_it),
                                        TEST(a_list_too_long_says_how_much_of_it_is_there),
                                        TEST(by_default_wear_is_urgent_only_when_a_nonce_may_repeat),
                                        TEST(wear_is_told_at_the_mark_and_at_every_doubling)};
