@@ -630,6 +630,74 @@ static void a_full_disk_changes_nothing_and_is_told(void **state)
     storage_close(s);
 }
 
+enum { MANY_KEYS = 4000 };
+
+/* Overwrites each key once, in an order and with sizes that depend on the round. That is about 10 MB, and SQLite caches 4 MiB. */
+static void put_many(struct storage *s, unsigned round)
+{
+    static uint8_t value[3500];
+    for (unsigned i = 0; i < MANY_KEYS; i++) {
+        char key[16];
+        unsigned number = (i * 1997 + round * 131) % MANY_KEYS;
+        snprintf(key, sizeof key, "k/%05u", number);
+        size_t size = 1500 + (number * 7919 + round * 977) % 2000;
+        storage_put(s, &(struct hearsay_entry){.key = bytes(key), .value = {value, size}, .version.hlc = round + 1});
+    }
+}
+
+static void count_first_version(void *context, const struct hearsay_entry *entry)
+{
+    *(unsigned *)context += entry->version.hlc == 1;
+}
+
+/* SQLite then rolls back by itself, and would commit any further statement alone. */
+static void a_disk_that_fills_inside_a_large_transaction_changes_nothing(void **state)
+{
+    (void)state;
+    struct rlimit was;
+    getrlimit(RLIMIT_FSIZE, &was);
+    signal(SIGXFSZ, SIG_IGN);
+
+    struct storage *s = open_it();
+    storage_begin(s);
+    put_many(s, 0);
+    commit(s, 0);
+
+    for (unsigned round = 1; round <= 24; round++) {
+        assert_true(storage_checkpoint(s));
+        setrlimit(RLIMIT_FSIZE, &(struct rlimit){.rlim_cur = 100000 + round * 20000, .rlim_max = was.rlim_max});
+        storage_begin(s);
+        put_many(s, round);
+        bool is_done = storage_commit(s, 5, 0, error, sizeof error);
+        setrlimit(RLIMIT_FSIZE, &was);
+        assert_false(is_done);
+        assert_non_null(strstr(error, "cannot write the store"));
+    }
+    storage_close(s);
+
+    unsigned unchanged = 0;
+    s = open_it();
+    assert_true(storage_load(s, count_first_version, &unchanged, error, sizeof error));
+    assert_int_equal(unchanged, MANY_KEYS);
+    storage_close(s);
+}
+
+static void damage_that_a_running_node_finds_is_told_with_the_advice_of_a_backup(void **state)
+{
+    (void)state;
+    make_sample();
+    run_sql("DELETE FROM packs WHERE id = 2");
+    struct storage *s = open_it();
+    assert_false(storage_load(s, count_first_version, &(unsigned){0}, error, sizeof error));
+    assert_null(strstr(error, "kv backup")); /* at the start, there is nothing to save */
+
+    storage_note_in_use(s);
+    storage_begin(s);
+    assert_false(storage_commit(s, 0, 0, error, sizeof error));
+    assert_non_null(strstr(error, "is damaged (entries are missing): save the keys with `hearsay kv backup` before a restart"));
+    storage_close(s);
+}
+
 /* As somebody who is not root, who may write anything. */
 static void expect_refusal(mode_t file_mode, mode_t folder_mode)
 {
@@ -870,6 +938,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(damage_anywhere_is_found, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(rows_that_were_lost_or_changed_are_missed, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(a_full_disk_changes_nothing_and_is_told, make_folder, remove_folder),
+        cmocka_unit_test_setup_teardown(a_disk_that_fills_inside_a_large_transaction_changes_nothing, make_folder, remove_folder),
+        cmocka_unit_test_setup_teardown(damage_that_a_running_node_finds_is_told_with_the_advice_of_a_backup, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(a_folder_that_cannot_be_written_is_told, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(batches_are_written_in_order_and_told_one_by_one, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(a_long_log_is_moved_when_there_is_no_storm, make_folder, remove_folder),
