@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # The commits of all releases, oldest first. Their headers come from the history.
-releases='a11a1c6b 5f656a2b a2b9a91d 08f33ed3 43b564ec 63846b92 ffa09aac cde56c1f d99589da 5db5ac22 18638e4a f13b7320'
+releases='a11a1c6b 5f656a2b a2b9a91d 08f33ed3 43b564ec 63846b92 ffa09aac cde56c1f d99589da 5db5ac22 18638e4a f13b7320 f6a3c32f'
 
 # Writes the headers of each release to FOLDER/COMMIT/include.
 extract_headers() { # ROOT FOLDER
