@@ -102,31 +102,84 @@ STORY(a_full_disk_fetches_no_large_values)
 /* The size of the value stands for the health. */
 static void publish_services(struct story *c, size_t size)
 {
+    static const uint8_t value[30000];
     for (char key[] = "_service/n1/a"; key[12] <= 'z'; key[12]++) {
-        expect(c, hearsay_put(AT(n1), bytes_of_string(key), bytes_of("12345678", size), 0, 1, NULL) == HEARSAY_OK, "it publishes %s", key);
+        expect(c, hearsay_put(AT(n1), bytes_of_string(key), bytes_of(value, size), 0, 1, NULL) == HEARSAY_OK, "it publishes %s", key);
         host_drain(host_of(c, n1));
     }
 }
 
-STORY(a_full_disk_gets_the_changes_of_health_that_it_has_missed)
+static void expect_services_at_n3(struct story *c, size_t size)
+{
+    struct hearsay_entry entry;
+    for (char key[] = "_service/n1/a"; key[12] <= 'z'; key[12]++) {
+        bool is_new = hearsay_get(host_of(c, n3)->node, bytes_of_string(key), &entry) && entry.value.size == size;
+        expect(c, is_new, "n3 has the new %s", key);
+    }
+}
+
+static void miss_changes_of_health(struct story *c, size_t size)
 {
     start_three(c, with_disk_on_n3);
-    publish_services(c, 4);
+    publish_services(c, size);
     put_keys(c, n1, FIRST_OWN_KEY, 2000, 100, ms(1));
     advance(c, seconds(10));
 
     host_of(c, n3)->is_disk_full = true;
     put_keys(c, n1, 0, 10000, 200, ms(1));
     cut(c, n3, everyone);
-    publish_services(c, 8);
+    publish_services(c, size + 4);
     advance(c, seconds(20));
     mend(c);
     advance(c, seconds(30));
+    expect_services_at_n3(c, size + 4);
+}
 
-    struct hearsay_entry entry;
-    for (char key[] = "_service/n1/a"; key[12] <= 'z'; key[12]++) {
-        expect(c, hearsay_get(host_of(c, n3)->node, bytes_of_string(key), &entry) && entry.value.size == 8, "n3 has the new %s", key);
-    }
+STORY(a_full_disk_gets_the_changes_of_health_that_it_has_missed)
+{
+    miss_changes_of_health(c, 4);
+}
+
+STORY(a_full_disk_gets_the_missed_changes_of_services_that_fit_no_datagram)
+{
+    miss_changes_of_health(c, 3000);
+}
+
+/* Such a service is only offered, and n3 has to fetch it. */
+static void change_large_services_beside_full_n3(struct story *c, amend_options *amend, size_t size)
+{
+    start_three(c, amend);
+    publish_services(c, size);
+    advance(c, seconds(10));
+
+    host_of(c, n3)->is_disk_full = true;
+    put_keys(c, n1, 0, 1500, 1000, ms(1));
+    advance(c, seconds(10));
+    expect(c, store_of(c, n3).entries < store_of(c, n1).entries, "n3 has no room");
+
+    publish_services(c, size + 900);
+    advance(c, seconds(5));
+    expect_services_at_n3(c, size + 900);
+}
+
+STORY(a_full_disk_sees_a_large_service_fail)
+{
+    change_large_services_beside_full_n3(c, with_disk_on_n3, 1500);
+}
+
+STORY(a_full_disk_sees_a_service_fail_that_is_too_large_for_a_feed)
+{
+    change_large_services_beside_full_n3(c, with_disk_on_n3, 20000);
+}
+
+STORY(a_full_store_sees_a_large_service_fail)
+{
+    change_large_services_beside_full_n3(c, with_small_n3, 1500);
+}
+
+STORY(a_full_store_sees_a_service_fail_that_is_too_large_for_a_feed)
+{
+    change_large_services_beside_full_n3(c, with_small_n3, 20000);
 }
 
 STORY(a_full_store_is_not_sent_a_large_backlog)
