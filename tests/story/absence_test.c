@@ -302,6 +302,29 @@ STORY(a_group_refuses_an_older_cluster_without_data_at_the_name_and_address_of_i
     expect_never_sees_for(c, seconds(120), n2 | n3, n4 | n5, ALIVE);
 }
 
+/* That cluster is as new and as empty as the group of a wiped seed would be. But the seed has joined it itself. */
+STORY(a_group_does_not_follow_its_former_seed_into_a_new_cluster_that_it_has_joined)
+{
+    begin(c, 3, 1, 5000);
+    leave(c, n1);
+    advance(c, seconds(10));
+    crash(c, n1);
+    start_apart(c, 1);
+
+    partition(c, n1 | n4, n2 | n3);
+    restart(c, n1);
+    for (unsigned i = 1; i <= 4; i += 3) {
+        struct host *host = host_of(c, n(i));
+        hearsay_set_cluster(host->node, (struct hearsay_cluster_id){host_wall_ms(host), 8 + i}, HEARSAY_CLUSTER_NEW, NULL);
+        hearsay_describe_data(host->node, HEARSAY_DATA_NONE, NULL);
+    }
+    join(c, n1, n4);
+    expect_agree_within(c, seconds(5), n1 | n4);
+
+    mend(c);
+    expect_never_sees_for(c, LONG_AWAY, n2 | n3, n4, ALIVE);
+}
+
 STORY(a_host_that_joined_once_refuses_a_lone_stranger_with_data)
 {
     begin(c, 2, 1, 0);

@@ -201,6 +201,25 @@ static void who_sends_a_list_may_want_only_news(void **state)
     }
 }
 
+/* A header without the field must decode as "has not joined", because 0.12.0 never sends it. */
+static void a_list_says_whether_its_sender_has_joined_somebody(void **state)
+{
+    uint8_t out[96];
+    (void)state;
+    for (int has = 0; has <= 1; has++) {
+        struct writer w = writer_of(out, sizeof out);
+        struct message_push_pull_header m = {.has_joined = !has}, sent = {.is_fresh = true, .has_joined = has, .nodes = 2};
+        message_encode_push_pull_header(&w, &sent);
+        static const char end[] = "\xa6Joined\xc3\xacUserStateLen"; /* its NUL stands for the length 0 */
+        assert_int_equal(memcmp(out + w.size - sizeof end, end, sizeof end) == 0, has);
+
+        struct reader r = reader_of(writer_bytes(&w));
+        assert_int_equal(reader_u8(&r), MESSAGE_PUSH_PULL);
+        assert_true(message_decode_push_pull_header(&r, &m));
+        assert_true(m.is_fresh && m.has_joined == has && m.nodes == 2);
+    }
+}
+
 static void indirect_pings_have_the_extra_field_too(void **state)
 {
     (void)state;
@@ -328,6 +347,7 @@ int main(void)
         cmocka_unit_test(abilities_are_one_extra_field),
         cmocka_unit_test(digests_are_asked_for_and_told),
         cmocka_unit_test(who_sends_a_list_may_want_only_news),
+        cmocka_unit_test(a_list_says_whether_its_sender_has_joined_somebody),
         cmocka_unit_test(indirect_pings_have_the_extra_field_too),
         cmocka_unit_test(what_has_no_struct_is_not_encoded),
         cmocka_unit_test(a_relay_needs_something_to_relay),
