@@ -182,6 +182,49 @@ STORY(a_full_store_sees_a_service_fail_that_is_too_large_for_a_feed)
     change_large_services_beside_full_n3(c, with_small_n3, 20000);
 }
 
+/* Watches n3 while keys and services keep changing. Returns the second at which it first reports its disk, or 0. */
+static unsigned watch_the_disk(struct story *c, struct hearsay_problems *list, unsigned duration)
+{
+    for (unsigned second = 1; second <= duration; second++) {
+        publish_services(c, second % 8);
+        put_keys(c, n1, second, 1, 100, seconds(1));
+        if (problem_of(list, host_of(c, n3), "disk-failing") != NULL) {
+            return second;
+        }
+    }
+    return 0;
+}
+
+/* Services do not wait for the disk, so their changes are no sign that it works. */
+STORY(a_disk_that_hangs_is_reported_until_it_answers_and_its_node_stays_ready)
+{
+    struct hearsay_problems *list = hearsay_problems_create(NULL, NULL, NULL);
+    start_three(c, with_disk_on_n3);
+    host_of(c, n3)->disk_delay_us = (uint32_t)seconds(40);
+
+    unsigned second = watch_the_disk(c, list, 30);
+    expect(c, second >= 20, "n3 reports its disk after about 20 s, not %u", second);
+    expect(c, !hearsay_problems_next(list, NULL)->kind->blocks_readiness, "the problem leaves it ready");
+
+    host_of(c, n3)->disk_delay_us = 0;
+    advance(c, seconds(25));
+    expect(c, watch_the_disk(c, list, 30) == 0, "the problem ends");
+    hearsay_problems_destroy(list);
+}
+
+STORY(a_slow_disk_and_a_paused_process_are_no_hanging_disk)
+{
+    struct hearsay_problems *list = hearsay_problems_create(NULL, NULL, NULL);
+    start_three(c, with_disk_on_n3);
+    host_of(c, n3)->disk_delay_us = (uint32_t)seconds(8);
+    expect(c, watch_the_disk(c, list, 60) == 0, "a slow disk is not reported");
+
+    freeze(c, n3);
+    advance(c, seconds(60));
+    expect(c, problem_of(list, host_of(c, n3), "disk-failing") == NULL, "nor is the batch that was waiting during a pause");
+    hearsay_problems_destroy(list);
+}
+
 STORY(a_full_store_is_not_sent_a_large_backlog)
 {
     return_to_backlog(c, with_small_n3, 50 * MB, 1000);
