@@ -92,6 +92,15 @@ static bool keep_output(struct check *check, struct hearsay_bytes output)
     return true;
 }
 
+struct hearsay_bytes check_output_text(const struct check *check, uint8_t room[CHECKS_TEXT_BYTES])
+{
+    size_t size = check->output_size < CHECKS_TEXT_BYTES ? check->output_size : CHECKS_TEXT_BYTES;
+    for (size_t i = 0; i < size; i++) {
+        room[i] = check->output[i] == '\0' ? ' ' : (uint8_t)check->output[i];
+    }
+    return bytes_of(room, size);
+}
+
 /* The state after this result. The first one counts at once, a warning is a success, and failures may give a warning first. */
 static enum hearsay_service_state count_as_consul(struct check *check, enum hearsay_service_state result)
 {

@@ -15,6 +15,7 @@
 #include <uv.h>
 
 #define CHECKS_OUTPUT_BYTES 4096 /* the last of what a check said */
+#define CHECKS_TEXT_BYTES 512    /* the first of those, which are published and saved */
 #define CHECKS_SCRIPTS 16        /* at once; HTTPS counts as a script */
 #define CHECKS_LOOKS 128
 #define CHECKS_SLOW_SCRIPTS 128
@@ -82,6 +83,9 @@ void check_resume(struct check *check, enum hearsay_service_state state, struct 
 void check_redefine(struct check *check, const struct check_definition *definition, const struct words *variables, void *user);
 /* A heartbeat, or anybody's word about it. */
 void check_report(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output);
+/* Its output for the store and the disk, with a space for each NUL. The reader of saved results refuses that byte, and so does
+ * `service list` of 0.11.0 and earlier. */
+struct hearsay_bytes check_output_text(const struct check *check, uint8_t room[CHECKS_TEXT_BYTES]);
 /* Forgets it; a script that runs is stopped. */
 void check_stop(struct check *check);
 
