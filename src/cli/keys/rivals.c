@@ -11,6 +11,17 @@ bool rivals_own(const struct keyring *known, const char *key)
     return known->message_count == 0 && keyring_count(known, key) == 0; /* a shortened list proves nothing */
 }
 
+bool rivals_are_certain(const struct keyring *known, const struct keyring *now, const char *key)
+{
+    for (size_t i = 0; i < now->key_count; i++) {
+        const struct keyring_pair *other = &now->keys[i];
+        if (strcmp(other->name, key) != 0 && rivals_own(known, other->name) && other->count == now->members) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum rivals rivals_before_switch(const struct keyring *known, const struct keyring *now, const char *key)
 {
     enum rivals rivals = RIVALS_NONE;

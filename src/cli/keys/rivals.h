@@ -16,6 +16,8 @@ enum rivals {
 
 /* Is this the key of a rival? */
 bool rivals_own(const struct keyring *known, const char *key);
+/* Do all members have a rival's key? If only some do, they may instead have brought it along when they joined. */
+bool rivals_are_certain(const struct keyring *known, const struct keyring *now, const char *key);
 /* Before we switch to our key: a rival that has switched already wins, and otherwise the lowest key does. */
 enum rivals rivals_before_switch(const struct keyring *known, const struct keyring *now, const char *key);
 /* Afterwards: if some members use another key, the later rotation wins, unless its key is missing somewhere. */

@@ -2,6 +2,7 @@
  *
  * `keys rotate` on several hosts at once. The command's own code runs against a model of the members, in which a request reaches them one
  * by one, and a member reads only what is encrypted with a key that it has. A seed decides the order of all deliveries.
+ * The same model lets a member come or go before each step of a single rotation.
  * Each command has a thread, but only one thread runs at a time. HEARSAY_ORDERS=10 tries ten times as many orders.
  *
  * With --limit it shows the one known limit instead, which HEARSAY_ORDERS=20 also meets.
@@ -22,6 +23,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -40,6 +42,7 @@ struct host {
     sem_t turn;
     char key[2];
     bool is_random, is_over, has_named_rival, has_missed_answer;
+    char error[1000];
     int code;
     unsigned wakes_at, pace;
 
@@ -53,10 +56,17 @@ static struct world {
     struct member {
         uint32_t ring;
         int primary;
+        enum presence { RUNNING, SILENT, FAILED, ABSENT } presence; /* the first two count as members */
     } members[MEMBERS];
     struct host hosts[COMMANDS_MAX], *running;
     unsigned seconds;
     bool has_failed_member;
+    unsigned steps;
+    struct change { /* of the last member */
+        enum presence before;
+        struct member after;
+        unsigned step, silent_steps; /* it happens before this step; a departure is noticed so much later */
+    } change;
     struct rng rng;
     sem_t turn;
 } w;
@@ -97,7 +107,7 @@ static void deliver_once(struct host *h)
         m = &w.members[rng_below(&w.rng, MEMBERS)];
     }
     h->reached |= 1u << (m - w.members);
-    if (!can_read(m, own)) {
+    if (m->presence != RUNNING || !can_read(m, own)) {
         return;
     }
 
@@ -120,6 +130,21 @@ static void await_turn(struct host *h)
     sem_wait(&h->turn);
 }
 
+/* Makes the change that is due, and returns the last member. */
+static const struct member *begin_step(void)
+{
+    struct member *last = &w.members[MEMBERS - 1];
+    const struct change *c = &w.change;
+    w.steps++;
+
+    if (w.steps == c->step && c->after.presence == RUNNING) {
+        *last = c->after;
+    } else if (c->after.presence != RUNNING && w.steps >= c->step) {
+        last->presence = w.steps - c->step < c->silent_steps ? SILENT : c->after.presence;
+    }
+    return last;
+}
+
 static struct keyring_pair *pairs_of(const unsigned counts[KEYS], size_t *count)
 {
     struct keyring_pair *pairs = must(calloc(KEYS, sizeof *pairs));
@@ -135,6 +160,7 @@ bool __wrap_keyring_ask(struct client *client, const char *command, const char *
 bool __wrap_keyring_ask(struct client *client, const char *command, const char *key, struct keyring *k)
 {
     struct host *h = (struct host *)client;
+    unsigned members = begin_step()->presence >= FAILED ? MEMBERS - 1 : MEMBERS;
     h->request = command;
     h->subject = key == NULL ? 0 : key[0] - 'a';
     h->reached = h->answers = h->failures = 0;
@@ -143,8 +169,8 @@ bool __wrap_keyring_ask(struct client *client, const char *command, const char *
     memset(h->users, 0, sizeof h->users);
     await_turn(h);
 
-    h->has_missed_answer |= h->answers < MEMBERS;
-    *k = (struct keyring){.members = MEMBERS, .answers = h->answers, .failures = h->failures};
+    h->has_missed_answer |= h->answers < members;
+    *k = (struct keyring){.members = members, .answers = h->answers, .failures = h->failures};
     if (key == NULL) {
         k->keys = pairs_of(h->holders, &k->key_count);
         k->primaries = pairs_of(h->users, &k->primary_count);
@@ -162,13 +188,18 @@ bool __wrap_roster_ask(struct roster *roster, struct client *client, const char 
     (void)client, (void)command, (void)body;
     *roster = (struct roster){.at = must(calloc(1, sizeof *roster->at)), .count = 1};
     roster->at[0].name = must(strdup("n"));
-    roster->at[0].status = must(strdup(w.has_failed_member ? "failed" : "alive"));
+    roster->at[0].status = must(strdup(begin_step()->presence == FAILED || w.has_failed_member ? "failed" : "alive"));
     return true;
 }
 
-int __wrap_command_fail(const char *format, ...);
+int __wrap_command_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 int __wrap_command_fail(const char *format, ...)
 {
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(w.running->error, sizeof w.running->error, format, arguments);
+    va_end(arguments);
+
     w.running->has_named_rival |= strstr(format, "another rotation") != NULL;
     return EXIT_FAILED;
 }
@@ -365,6 +396,116 @@ static void rotations_beside_a_failed_member_leave_room(void **state)
     assert_true(rotates_alone(KEYS - 1));
 }
 
+/* ---- a member comes or goes ---- */
+
+#define NEW_KEY ('n' - 'a')
+#define STEPS_MAX 12
+
+/* Rotates to NEW_KEY, and returns the error or else the output. */
+static const char *rotate_with_change(struct change change)
+{
+    static char output[2000];
+    FILE *file = must(tmpfile());
+    int kept = dup(STDOUT_FILENO);
+    fflush(stdout);
+    dup2(fileno(file), STDOUT_FILENO);
+
+    set_up(change.step);
+    w.members[MEMBERS - 1].presence = change.before;
+    w.change = change;
+    start(&w.hosts[0], NEW_KEY, false);
+    run_to_end(1);
+
+    fflush(stdout);
+    dup2(kept, STDOUT_FILENO);
+    close(kept);
+    rewind(file);
+    output[fread(output, 1, sizeof output - 1, file)] = '\0';
+    fclose(file);
+    return w.hosts[0].code == EXIT_DONE ? output : w.hosts[0].error;
+}
+
+static const char *false_claim(const char *said)
+{
+    const struct member *own = &w.members[0], *last = &w.members[MEMBERS - 1];
+    bool has_old_key = (own->ring >> OLD_KEY & 1) != 0;
+    bool has_lost_own_key = w.steps >= w.change.step && (w.change.after.ring & ~last->ring & ~(1u << OLD_KEY)) != 0;
+    const char *removed = has_lost_own_key ? ", 2 old keys were removed" : ", 1 old key was removed";
+    const struct {
+        const char *words;
+        bool is_true;
+    } claims[] = {
+        {"another rotation", strstr(said, "Either a member has just joined") != NULL},
+        {"all members can still talk", can_read(last, own)},
+        {"all members that have the new key can still talk", has_old_key},
+        {"only the old key", last->ring == 1u << OLD_KEY},
+        {"still use the old key", own->primary == OLD_KEY},
+        {"primary key was not changed", own->primary == OLD_KEY},
+        {"nothing was removed", has_old_key},
+        {"it was not removed", has_old_key},
+        {"old keys are left", has_old_key || (last->ring >> OLD_KEY & 1) != 0},
+        {"Rotated", !has_old_key && strstr(said, removed) != NULL},
+        {"Rotated: 3", last->presence < FAILED && last->primary == NEW_KEY},
+    };
+
+    for (size_t i = 0; i < sizeof claims / sizeof claims[0]; i++) {
+        if (strstr(said, claims[i].words) != NULL && !claims[i].is_true) {
+            return claims[i].words;
+        }
+    }
+    return NULL;
+}
+
+static void try_each_step(struct change change)
+{
+    for (change.step = 1; change.step <= STEPS_MAX; change.step++) {
+        const char *said = rotate_with_change(change), *claim = false_claim(said);
+        if (claim != NULL) {
+            fail_msg("after a change before step %u, \"%s\" is false in: %s", change.step, claim, said);
+        }
+    }
+    assert_true(w.steps < STEPS_MAX); /* so no step was left out */
+}
+
+static void messages_are_true_if_a_member_comes(void **state)
+{
+    (void)state;
+    const uint32_t old = 1u << OLD_KEY, new = 1u << NEW_KEY, lowest = 1, highest = 1u << (KEYS - 1);
+    const struct member newcomers[] = {{old, OLD_KEY, RUNNING},           {old | new, OLD_KEY, RUNNING},
+                                       {old | new, NEW_KEY, RUNNING},     {old | lowest, OLD_KEY, RUNNING},
+                                       {old | highest, OLD_KEY, RUNNING}, {old | new | lowest, 0, RUNNING}};
+
+    for (size_t i = 0; i < sizeof newcomers / sizeof newcomers[0]; i++) {
+        try_each_step((struct change){.before = ABSENT, .after = newcomers[i]});
+        try_each_step((struct change){.before = FAILED, .after = newcomers[i]});
+    }
+}
+
+static void messages_are_true_if_a_member_goes(void **state)
+{
+    (void)state;
+    for (unsigned silent_steps = 0; silent_steps <= STEPS_MAX; silent_steps++) {
+        try_each_step((struct change){.after.presence = FAILED, .silent_steps = silent_steps});
+        try_each_step((struct change){.after.presence = ABSENT, .silent_steps = silent_steps});
+    }
+}
+
+static void a_rival_that_was_seen_is_blamed_alone(void **state)
+{
+    (void)state;
+    set_up(1);
+    start(&w.hosts[0], NEW_KEY, false);
+    for (size_t i = 0; i < MEMBERS; i++) { /* the first list */
+        advance(&w.hosts[0]);
+    }
+    for (size_t i = 0; i < MEMBERS; i++) {
+        w.members[i].ring |= 1;
+    }
+
+    run_to_end(1);
+    assert_non_null(strstr(w.hosts[0].error, "another rotation is under way, so this one has stopped"));
+}
+
 /* Keys that were all installed beforehand do not announce their rotations, so the rivals meet only after their switches. A removal then
  * stalls between two members while both rivals switch. */
 static void three_rivals_with_installed_keys_can_split_the_cluster(void **state)
@@ -385,9 +526,13 @@ static void three_rivals_with_installed_keys_can_split_the_cluster(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest limits[] = {cmocka_unit_test(three_rivals_with_installed_keys_can_split_the_cluster)};
-    const struct CMUnitTest tests[] = {cmocka_unit_test(two_rivals), cmocka_unit_test(several_rivals),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(two_rivals),
+                                       cmocka_unit_test(several_rivals),
                                        cmocka_unit_test(more_rivals_than_a_keyring_holds),
-                                       cmocka_unit_test(rotations_beside_a_failed_member_leave_room)};
+                                       cmocka_unit_test(rotations_beside_a_failed_member_leave_room),
+                                       cmocka_unit_test(messages_are_true_if_a_member_comes),
+                                       cmocka_unit_test(messages_are_true_if_a_member_goes),
+                                       cmocka_unit_test(a_rival_that_was_seen_is_blamed_alone)};
     if (freopen("/dev/null", "w", stdout) == NULL) { /* the commands print their steps */
         return 1;
     }
