@@ -6,6 +6,7 @@
 
 #include "agent/base/fields.h"
 #include "agent/log/log.h"
+#include "common/input/secret.h"
 #include "core/base/base64.h"
 
 #define ANSWER_TYPE_BYTES 1 /* before the map that a member answers */
@@ -109,7 +110,9 @@ void ops_ask_keys(enum hearsay_key_wish wish, struct hearsay_bytes base64, struc
         /* One relay: nobody asks again, and the detector may not know yet that a path is cut. */
         err = hearsay_uv_query_keys(op->agent->uv, wish, &key, 1, &round->query.ticket);
     }
-    if (size < 0) {
+    if (secret_is_quoted(base64)) {
+        end_round(round, "illegal base64 data: the key is in quotes, which are no part of a key; remove them");
+    } else if (size < 0) {
         end_round(round, "illegal base64 data: a key is 16, 24 or 32 bytes in base64; make one with `hearsay keygen`");
     } else if (err != HEARSAY_OK) {
         const char *refusal = AGENT_ERROR_TEXT(err, "queries, which listing and changing keys need");

@@ -25,6 +25,8 @@ bool secret_lacks_at_sign(const char *value);
 char *secret_read(const char *value, enum secret_form form, const char *what, char *error, size_t size);
 void secret_forget(char *secret);
 
+/* `docker run --env-file` passes the quotes around a value on. */
+bool secret_is_quoted(struct hearsay_bytes base64);
 /* base64 of 16, 24 or 32 bytes. */
 bool secret_parse_key(const char *base64, const char *what, struct hearsay_key *key, char *error, size_t size);
 /* A JSON array of base64 keys, the first encrypts; a key that is there twice counts once. *is_open tells that others may read the file. */

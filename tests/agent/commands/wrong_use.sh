@@ -33,6 +33,8 @@ wrong 1 "2.json:2: unknown key 'node_nam'; did you mean 'node_name'" --config-di
 wrong 1 'cannot read /nonexistent: No such file' --config-file /nonexistent
 wrong 1 "cannot read '' .an empty name.: No such file" --config-file ''
 wrong 1 'the encryption key is not base64' --encrypt '?'
+wrong 1 'the encryption key is in quotes' --encrypt '"AAAAAAAAAAAAAAAAAAAAAA=="'
+wrong 1 'the encryption key is in quotes' --encrypt "'AAAAAAAAAAAAAAAAAAAAAA=='"
 wrong 1 'the encryption key has 3 bytes' --encrypt "@$work/short"
 wrong 1 'cannot read /nonexistent' --encrypt @/nonexistent
 wrong 1 'keyring .*/ring: key 1 is not base64' --keyring-file "$work/ring"
