@@ -160,7 +160,25 @@ def decode_reads_captures_of_all_interfaces_and_of_vlans(stage: Stage) -> None:
         assert done.returncode == 0 and all(part in done.stdout for part in ("10.0.0.1:7946", "10.0.0.2:7947", "sequence=1")), done
 
 
+def the_banner_follows_the_option_compression(stage: Stage) -> None:
+    agent = Agent(stage, "a", 1, "--set", "compression=0").start()
+    within("the banner says so", lambda: "Message Compression Enabled: false" in agent.log.read_text())
+
+
+def the_event_log_may_be_in_a_new_data_directory(stage: Stage) -> None:
+    log = stage.work / "data/events.jsonl"
+    Agent(stage, "a", 1, "--data-dir", str(log.parent), "--event-log", str(log)).start().run("event", "deploy")
+    within("the log has the event", lambda: '"name":"deploy"' in log.read_text())
+
+
+def keys_install_names_the_quotes_around_a_key(stage: Stage) -> None:
+    key = hearsay("keygen").stdout.strip()
+    done = Agent(stage, "a", 1, "--encrypt", key).start().call("keys install", f'"{key}"')
+    assert done.returncode == 1 and "the key is in quotes" in done.stderr, done
+
+
 play_side_by_side([
+    the_banner_follows_the_option_compression, the_event_log_may_be_in_a_new_data_directory, keys_install_names_the_quotes_around_a_key,
     the_bare_program_prints_its_help_as_an_error, keygen_makes_keys_of_each_size, the_cassandra_profile_replicates_in_its_own_rounds,
     thresholds_count_results_in_a_row, a_service_that_stays_critical_is_removed, a_check_asks_for_the_given_server_name,
     a_result_goes_to_the_named_check_and_a_watcher_sees_the_trouble, advice_depends_only_on_its_seed,
