@@ -158,7 +158,7 @@ static void a_start_keeps_the_list_of_seeds(void **state)
     HOLDS_IN_SHELL("mkdir -p a/.hearsay && touch a/.hearsay/seeds a/.hearsay/leftover");
 
     assert_int_equal(item_files_open(&files, "a"), 0);
-    item_files_list(&files, NULL, NULL);
+    assert_int_equal(item_files_list(&files, NULL, NULL, (char[PATH_MAX]){0}), 0);
     item_files_close(&files);
     HOLDS_IN_SHELL("[ \"$(ls a/.hearsay)\" = seeds ]");
 }

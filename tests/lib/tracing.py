@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: MIT
 #
-# Skips a test that the system does not allow to use strace.
+# Fails system calls with strace, and skips a test that the system does not allow to use it.
 import subprocess
+from contextlib import contextmanager
 from pathlib import Path
+from typing import Iterator
 
 from stage import Stage, call, end, need, skip, within
 
@@ -22,3 +24,20 @@ def need_attaching(stage: Stage) -> None:
     if tracer.poll() is not None:
         skip("strace may not attach; that needs root, or kernel.yama.ptrace_scope=0")
     end(other)
+
+
+def fault_flags(calls: str, error: str, *files: Path) -> list[str]:
+    """The flags of strace that fail these calls, on these files or else on all. The error may go on with ":when=N"."""
+    return ["-f", f"--trace={calls}", f"--inject={calls}:error={error}", *(word for file in files for word in ("-P", str(file)))]
+
+
+@contextmanager
+def failing(stage: Stage, pid: int, calls: str, error: str, *files: Path) -> Iterator[Path]:
+    """Fails calls of a running process, and yields their trace."""
+    trace = stage.work / f"{pid}.trace"
+    tracer = stage.spawn("strace", ["strace", "-o", trace, "-p", str(pid), *fault_flags(calls, error, *files)], stderr=subprocess.PIPE, text=True)
+    assert tracer.stderr is not None and "attached" in tracer.stderr.readline()
+    yield trace
+
+    tracer.terminate()
+    tracer.wait()

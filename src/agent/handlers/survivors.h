@@ -42,10 +42,11 @@ struct survivors {
     uint64_t opened_ms;
     struct keeper keeper;
     void (*on_items_free)(void);
-    uint64_t scope;       /* names this agent among those of the host, also over a restart; 0 = handlers take no claims */
-    uint64_t deadline_ms; /* of uv_now: then the wait for claims ends; no reload moves it */
-    uint32_t wrapped;     /* scripts that were started with the lock of events */
-    bool holds_members;   /* a survivor may have a member event */
+    uint64_t scope;        /* names this agent among those of the host, also over a restart; 0 = handlers take no claims */
+    uint64_t deadline_ms;  /* of uv_now: then the wait for claims ends; no reload moves it */
+    uint32_t wrapped;      /* scripts that were started with the lock of events */
+    bool holds_members;    /* a survivor may have a member event */
+    bool are_notes_unread; /* the last attempt to read them has failed */
 };
 
 /* Of one handler. */

@@ -90,17 +90,18 @@ static void on_state_changed(void *agent, const struct hearsay_event *event)
     update_mark(agent);
 }
 
-void complete_mark_open(struct agent *agent)
+bool complete_mark_open(struct agent *agent, char *error, size_t size)
 {
-    if (agent->config->data_dir == NULL) {
-        return;
-    }
-
     char *mark = mark_path(agent), *store = text_format("%s/store.db", agent->config->data_dir);
+    int cause = 0;
     if (disk_is_missing(store)) {
         (void)unlink(mark);
     } else {
         agent->was_complete = access(mark, F_OK) == 0;
+        cause = agent->was_complete ? 0 : errno;
+    }
+    if (unread_is_error(cause)) {
+        snprintf(error, size, "cannot read %s: %s", mark, strerror(cause));
     }
     free(mark);
     free(store);
@@ -108,4 +109,5 @@ void complete_mark_open(struct agent *agent)
     agent_on(agent, AGENT_STARTED, on_started, agent);
     agent_on(agent, AGENT_CHECK, update_mark, agent);
     agent_listen(agent, EVENT(HEARSAY_STATE_CHANGED), on_state_changed, agent);
+    return !unread_is_error(cause);
 }

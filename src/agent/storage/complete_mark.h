@@ -8,7 +8,7 @@
 
 #include "agent/agent.h"
 
-/* Call it before the node opens the store. It keeps agent->was_complete up to date. */
-void complete_mark_open(struct agent *agent);
+/* Call it before the node opens the store in its data directory. It keeps agent->was_complete up to date. False after a read error. */
+bool complete_mark_open(struct agent *agent, char *error, size_t size);
 
 #endif

@@ -7,6 +7,7 @@
 #include "agent/base/disk_queue.h"
 #include "agent/config/config.h"
 #include "common/input/file.h"
+#include "common/unread.h"
 
 #define USED_NAMES_PATH "%s/names"
 #define USED_NAMES_BYTES_MAX 65536
@@ -48,18 +49,19 @@ void used_names_parse(struct used_names *names, char *content, size_t length)
     }
 }
 
-void used_names_read(struct used_names *names, const char *data_dir)
+bool used_names_read(struct used_names *names, const char *data_dir, char *error, size_t size)
 {
-    char error[400];
     size_t length;
     char *path = text_format(USED_NAMES_PATH, data_dir);
-    char *content = file_read(path, USED_NAMES_BYTES_MAX, &length, error, sizeof error);
+    char *content = file_read(path, USED_NAMES_BYTES_MAX, &length, error, size);
+    bool has_failed = content == NULL && unread_is_error(errno);
     if (content != NULL) {
         used_names_parse(names, content, length);
     }
 
     free(content);
     free(path);
+    return !has_failed;
 }
 
 void used_names_save(const struct used_names *names, struct agent *agent)

@@ -17,8 +17,8 @@ struct used_names {
 
 /* Adds the names of a file's content, which it overwrites. */
 void used_names_parse(struct used_names *names, char *content, size_t length);
-/* Adds the names of the file. It waits for the disk, and skips what it cannot read. */
-void used_names_read(struct used_names *names, const char *data_dir);
+/* Adds the names of the file. It waits for the disk, and skips what is damaged or barred. False after a read error. */
+bool used_names_read(struct used_names *names, const char *data_dir, char *error, size_t size);
 /* Returns false if the list has the name already, or if no line can hold it. */
 bool used_names_add(struct used_names *names, const char *name);
 void used_names_remove(struct used_names *names, size_t index);

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A stored file that cannot be read is never overwritten or deleted. What happens instead depends on the cause:
+ *
+ *  - A read error such as EIO may pass, so it stops the start.
+ *  - A barred file, such as one that root has left, would stop every start. The node starts without it, and sets it aside before it
+ *    writes a new one.
+ */
+#ifndef HEARSAY_COMMON_UNREAD_H
+#define HEARSAY_COMMON_UNREAD_H
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define UNREAD_ENDING ".unread"
+
+/* These three sort the errno of a lookup or a read. With 0, none is true. */
+
+static inline bool unread_is_missing(int error)
+{
+    return error == ENOENT || error == ENOTDIR;
+}
+
+static inline bool unread_is_barred(int error)
+{
+    return error == EACCES || error == EPERM || error == EISDIR || error == ELOOP;
+}
+
+static inline bool unread_is_error(int error)
+{
+    return error > 0 && !unread_is_missing(error) && !unread_is_barred(error);
+}
+
+/* Does the process lack the permission to read this? folder is a descriptor, or AT_FDCWD. */
+static inline bool unread_is_forbidden(int folder, const char *path)
+{
+    int fd = openat(folder, path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* access() would ignore capabilities */
+    if (fd >= 0) {
+        close(fd);
+    }
+    return fd < 0 && (errno == EACCES || errno == EPERM);
+}
+
+/* Renames a forbidden file to PATH.unread, or to PATH.unread.2 and so on if that exists. Returns 0 if the file may now be replaced, and
+ * otherwise an errno. */
+static inline int unread_set_aside(int folder, const char *path)
+{
+    char aside[PATH_MAX + 32];
+    struct stat facts;
+    if (!unread_is_forbidden(folder, path) || fstatat(folder, path, &facts, AT_SYMLINK_NOFOLLOW) != 0 || S_ISDIR(facts.st_mode)) {
+        return 0;
+    }
+
+    snprintf(aside, sizeof aside, "%s" UNREAD_ENDING, path);
+    for (unsigned number = 2; fstatat(folder, aside, &facts, AT_SYMLINK_NOFOLLOW) == 0; number++) {
+        snprintf(aside, sizeof aside, "%s" UNREAD_ENDING ".%u", path, number);
+    }
+
+    if (errno == ENOENT && renameat(folder, path, folder, aside) == 0) {
+        return 0;
+    }
+    return errno == EBUSY ? EACCES : errno; /* it is mounted singly, so only the permission can help */
+}
+
+#endif
