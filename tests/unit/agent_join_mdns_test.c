@@ -118,6 +118,24 @@ static void what_serf_answers_is_understood(void **state)
     assert_int_equal(mdns_read(&asks, dns_finish(&w), found, 4), 1);
     assert_int_equal(found[0].port, 7946);
     assert_memory_equal(found[0].bytes, two.bytes, 4);
+
+    struct mdns namesake = agent("prod", "s1", &one); /* its join would end the Serf agent */
+    assert_int_equal(mdns_read(&namesake, dns_finish(&w), found, 4), 0);
+}
+
+static void an_agent_is_known_by_its_address_and_not_by_its_name(void **state)
+{
+    static const struct hearsay_address mapped = {.bytes = {[10] = 0xff, 0xff, 10, 0, 0, 2}, .size = 16, .port = 7000};
+    struct mdns asks = agent("prod", "pi", &one), twin = agent("prod", "pi", &two), itself = agent("prod", "pi", &mapped);
+    uint8_t question[MDNS_BYTES], answer[MDNS_BYTES];
+    struct hearsay_address found[4];
+    bool is_for_all;
+    (void)state;
+
+    struct hearsay_bytes told = mdns_answer(&twin, mdns_question(&asks, question), false, answer, &is_for_all);
+    assert_int_equal(mdns_read(&asks, told, found, 4), 1);
+    assert_memory_equal(found[0].bytes, two.bytes, 4);
+    assert_int_equal(mdns_read(&itself, told, found, 4), 0);
 }
 
 static void who_wants_it_alone_gets_it_alone(void **state)
@@ -180,6 +198,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_plain_resolver_gets_its_question_back),
         cmocka_unit_test(browsers_find_the_kind_of_service),
+        cmocka_unit_test(an_agent_is_known_by_its_address_and_not_by_its_name),
         cmocka_unit_test(who_is_asked_tells_where_it_is),  cmocka_unit_test(an_address_of_ipv6_goes_as_aaaa),
         cmocka_unit_test(what_serf_answers_is_understood), cmocka_unit_test(who_wants_it_alone_gets_it_alone),
         cmocka_unit_test(names_have_limits),               cmocka_unit_test(damaged_messages_do_no_harm),
