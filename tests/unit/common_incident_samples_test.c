@@ -3,8 +3,9 @@
  * Compares the diagnosis of stored evidence with its whole expected text: incident_samples_test DIRECTORY [--write]
  *
  * NAME.json holds what the agent n1 knows: `members` (name, address, status, age of the status), the `documents` of GET /v1/problems by
- * member, and optionally `knocks`, its own test connections (outcome, member, count, total). NAME.txt holds the incidents of the cluster,
- * the problems, and the conclusion about the member in `focus`. --write stores the present texts; read their diff.
+ * member, and optionally `knocks`, its own test connections (outcome, member, count, total), and `is_unanswered`. NAME.txt holds the
+ * incidents of the cluster, the problems, and the conclusion about the member in `focus`. --write stores the present texts; read their
+ * diff.
  *
  * Each rule must also matter: without it, the text of some sample must change.
  */
@@ -64,8 +65,10 @@ static struct sample read_sample(const char *path)
     struct sample s = {.evidence = evidence_create("n1", NOW_MS)};
     json_t *root = json_load_file(path, 0, NULL), *members, *documents, *connect_tests = NULL;
     const char *focus;
-    CHECK(json_unpack(root, "{s:s, s:o, s:o, s?o !}", "focus", &focus, "members", &members, "documents", &documents, "knocks",
-                      &connect_tests) == 0);
+    int is_unanswered = false;
+    CHECK(json_unpack(root, "{s:s, s:o, s:o, s?o, s?b !}", "focus", &focus, "members", &members, "documents", &documents, "knocks",
+                      &connect_tests, "is_unanswered", &is_unanswered) == 0);
+    s.evidence->is_unanswered = is_unanswered;
 
     for (size_t i = 0; i < json_array_size(members); i++) {
         read_member(s.evidence, json_array_get(members, i));

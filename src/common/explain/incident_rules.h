@@ -76,6 +76,7 @@ void find_bad_paths(struct incidents *all, enum cause cause, uint64_t kinds);
 void find_lost_address(struct incidents *all);
 void find_no_route(struct incidents *all);
 void rule_no_hub(struct incidents *all, uint32_t p);
+void find_never_answered(struct incidents *all);
 void find_silences(struct incidents *all);
 void find_healed_cuts(struct incidents *all);
 

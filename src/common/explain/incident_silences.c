@@ -93,6 +93,28 @@ void rule_no_hub(struct incidents *all, uint32_t p)
     }
 }
 
+/* A partition breaks paths that have worked. Behind NAT only the joins work, because they go to other addresses than the advertised ones.
+ * Each join revives the members for a while, so those that count as alive again belong here too. */
+void find_never_answered(struct incidents *all)
+{
+    const struct evidence *e = all->evidence;
+    for (uint32_t p = 0; p < e->party_count && e->is_unanswered; p++) {
+        const struct party *party = &e->parties[p];
+        struct tally misses = tally_of(e, p, FACTS(SILENT) | FACTS(FAILED) | FACTS(TIMED_OUT), ANY_TIME);
+        bool is_missed = party_is_absent(e, p) || (party_is_listed(party) && misses.facts > 0);
+        bool is_reached = tally_of(e, p, FACTS(MUTE) | SIGNS_OF_A_PROCESS, ANY_TIME).facts > 0;
+        if (p == e->asker || !is_missed || is_reached || has_virtual_address(party) || !party_is_unexplained(all, p)) {
+            continue;
+        }
+
+        int64_t since_ms = misses.facts > 0 ? misses.first_ms : party_silent_since(e, p);
+        incident_prove(incidents_blame(all, CAUSE_NEVER_ANSWERED, p, since_ms),
+                       "%s has joined, but has reached no member since. %s advertises %s.", e->parties[e->asker].shown, party->shown,
+                       party->address == NULL ? "an unknown address" : party->address);
+        incident_add(incidents_share(all, CAUSE_NEVER_ANSWERED), e->asker, ROLE_AFFECTED, e->now_ms);
+    }
+}
+
 static void blame_host(struct incidents *all, const struct silence *one, uint32_t present)
 {
     const struct evidence *e = all->evidence;

@@ -225,6 +225,7 @@ const struct incident_rule incident_rules[] = {
     {"no-hub", .of_member = rule_no_hub},
     {"address", .of_member = rule_address},
     {"seen-stalls", .of_member = rule_seen_stalls},
+    {"never-answered", .of_cluster = find_never_answered},
     {"flapping", .of_member = rule_flapping},
     {"address-in-use", .of_member = rule_address_in_use},
     {"frozen", .of_member = rule_frozen},

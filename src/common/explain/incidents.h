@@ -34,6 +34,7 @@ enum cause {
     CAUSE_PACKET_LOSS,
     CAUSE_NO_HUB,
     CAUSE_ADDRESS_UNREACHABLE,
+    CAUSE_NEVER_ANSWERED,
     CAUSE_FROZEN,
     CAUSE_FLAPPING,
     CAUSE_SPLIT, /* a partition, seen from both sides */
