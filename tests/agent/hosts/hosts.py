@@ -8,11 +8,13 @@ import sys
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 import addresses
 import containers
+import meeting
 import survivor
 import twins
 from lab import beside_serf, play
 
-QUICK = [*survivor.QUICK, *addresses.QUICK, *containers.QUICK, *twins.QUICK]
-SLOW = [*survivor.SLOW, *addresses.SLOW, *containers.SLOW, *twins.SLOW,
-        *map(beside_serf, [*survivor.WITNESSED, *addresses.WITNESSED, *containers.WITNESSED, *twins.WITNESSED])]
+QUICK = [*survivor.QUICK, *addresses.QUICK, *containers.QUICK, *twins.QUICK, *meeting.QUICK]
+SLOW = [*survivor.SLOW, *addresses.SLOW, *containers.SLOW, *twins.SLOW, *meeting.SLOW,
+        *map(beside_serf, [*survivor.WITNESSED, *addresses.WITNESSED, *containers.WITNESSED, *twins.WITNESSED,
+                           *meeting.WITNESSED])]
 play(QUICK, SLOW)
