@@ -86,7 +86,7 @@ def early_questions_stay_off_a_management_network(lab):
     for card in ("eth0", "eth1"):
         plug_in_again(a, card)
     asked = questions()
-    within("it asks twice more", lambda: questions() >= asked + 2, SOON_S)
+    within("it asks twice more", lambda: stray() or questions() >= asked + 2, SOON_S)
     assert stray() == 0 and len(other.members()) == 1
 
 
