@@ -117,6 +117,34 @@ static void silences_are_counted_not_read(void **context)
     assert_int_equal(STATE("\x0a\x05\x0a\x03" "xyz").kind, PRODUCT_MEMBERLIST);
 }
 
+/* A silence with the id "a" or "b", whose retention ends in 2001 or in 2242. */
+#define EXPIRED "\x0d\x0a\x03\x0a\x01" "a" "\x12\x06\x08\x80\x94\xeb\xdc\x03"
+#define RETAINED "\x0d\x0a\x03\x0a\x01" "b" "\x12\x06\x08\x80\x80\x80\x80\x20"
+
+static void silences_past_their_retention_are_not_compared(void **context)
+{
+    (void)context;
+    struct product both = STATE("\x0a\x23\x0a\x03" "sil" "\x12\x1c" EXPIRED RETAINED);
+    assert_int_equal(both.parts[0].entries, 2);
+    assert_true(both.digest == STATE("\x0a\x15\x0a\x03" "sil" "\x12\x0e" RETAINED).digest);
+    assert_true(both.digest != STATE("\x0a\x15\x0a\x03" "sil" "\x12\x0e" EXPIRED).digest);
+}
+
+static void a_role_of_the_users_own_makes_no_product(void **context)
+{
+    (void)context;
+    const char *const roles[] = {"nomad", "consul", "node"};
+    for (size_t i = 0; i < 3; i++) {
+        const struct node own[] = {{"a", roles[i], "", ""}, {"b", roles[i], "east", ""}, {"c", roles[i], "east", "4711"}, {"d", roles[i], "", "1.2.3"}};
+        assert_int_equal(product_of_serf(own, 4).kind, PRODUCT_SERF);
+    }
+
+    const struct node beside_consul[] = {{"a", "consul", "east", "1.21.0-rc1:3c1c"}, {"b", "consul", "west", ""}, {"c", "nomad", "", ""}};
+    struct product p = product_of_serf(beside_consul, 3);
+    assert_int_equal(p.servers, 1);
+    assert_string_equal(p.summary, "datacenter east: 1 server, version 1.21.0-rc1");
+}
+
 static void consul_is_known_by_its_tags(void **context)
 {
     (void)context;
@@ -158,7 +186,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(keys_of_a_ring_are_dskit),        cmocka_unit_test(what_does_not_fit_to_the_byte_is_somebody_elses),
         cmocka_unit_test(silences_are_counted_not_read),   cmocka_unit_test(consul_is_known_by_its_tags),
-        cmocka_unit_test(versions_must_overlap),
+        cmocka_unit_test(versions_must_overlap),           cmocka_unit_test(silences_past_their_retention_are_not_compared),
+        cmocka_unit_test(a_role_of_the_users_own_makes_no_product),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
