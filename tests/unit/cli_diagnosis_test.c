@@ -272,6 +272,17 @@ static void who_is_slow_or_lags_or_denies_much_is_named(void **state)
     expect_kinds("clock-lag slow restless");
 }
 
+static void who_has_caught_up_at_the_second_reading_does_not_lag(void **state)
+{
+    (void)state;
+    PICTURE("AAA", "AAA", "AAA");
+    c.observations[0].facts.query_time = 100;
+    c.observations[1].facts.query_time = c.observations[2].facts.query_time = 500;
+    c.observations[0].later_facts = (struct hearsay_inspect_facts){.is_serf = true, .query_time = 900}; /* no measure for the others */
+    judge();
+    expect_kinds("");
+}
+
 static void clocks_are_held_against_the_middle_of_them(void **state)
 {
     (void)state;
@@ -753,6 +764,7 @@ int main(void)
         cmocka_unit_test(two_names_at_one_address_are_a_conflict_of_addresses),
         cmocka_unit_test(different_tags_in_one_incarnation_cannot_be),
         cmocka_unit_test(who_is_slow_or_lags_or_denies_much_is_named),
+        cmocka_unit_test(who_has_caught_up_at_the_second_reading_does_not_lag),
         cmocka_unit_test(half_a_path_is_named_by_the_half_that_fails),
         cmocka_unit_test(a_reused_address_matters_while_the_old_name_is_believed),
         cmocka_unit_test(clocks_are_held_against_the_middle_of_them),
