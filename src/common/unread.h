@@ -36,14 +36,15 @@ static inline bool unread_is_error(int error)
     return error > 0 && !unread_is_missing(error) && !unread_is_barred(error);
 }
 
-/* Does the process lack the permission to read this? folder is a descriptor, or AT_FDCWD. */
+/* Is the permission to read it missing? folder is a descriptor, or AT_FDCWD. errno is 0 if it can be opened. */
 static inline bool unread_is_forbidden(int folder, const char *path)
 {
     int fd = openat(folder, path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* access() would ignore capabilities */
     if (fd >= 0) {
         close(fd);
+        errno = 0;
     }
-    return fd < 0 && (errno == EACCES || errno == EPERM);
+    return errno == EACCES || errno == EPERM;
 }
 
 /* Renames a forbidden file to PATH.unread, or to PATH.unread.2 and so on if that exists. Returns 0 if the file may now be replaced, and
@@ -52,7 +53,10 @@ static inline int unread_set_aside(int folder, const char *path)
 {
     char aside[PATH_MAX + 32];
     struct stat facts;
-    if (!unread_is_forbidden(folder, path) || fstatat(folder, path, &facts, AT_SYMLINK_NOFOLLOW) != 0 || S_ISDIR(facts.st_mode)) {
+    if (!unread_is_forbidden(folder, path)) {
+        return unread_is_error(errno) ? errno : 0;
+    }
+    if (fstatat(folder, path, &facts, AT_SYMLINK_NOFOLLOW) != 0 || S_ISDIR(facts.st_mode)) {
         return 0;
     }
 

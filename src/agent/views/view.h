@@ -44,7 +44,8 @@ void kv_write_change(struct text *out, struct agent *agent, const struct hearsay
 /* Offers the documents that `hearsay status` and `hearsay debug` collect from members (peers/documents.h). */
 void support_offer(struct agent *agent);
 
-void health_open(struct agent *agent);
+/* False with a line in error if the address book cannot be read. */
+bool health_open(struct agent *agent, char *error, size_t size);
 /* Applies the rules now, so that a reader sees no stale entry. part is the agent. */
 void health_check(void *part);
 /* Appends why this agent is not ready, if it is not. */

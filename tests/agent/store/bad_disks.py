@@ -138,6 +138,9 @@ def a_read_error_stops_the_start_and_changes_nothing(stage: Stage) -> None:
         assert file.stem in said and "Input/output error" in said and "move " not in said and "damaged" not in said, said
         assert file.read_bytes() == before
 
+    said = refusal_of(agent, with_fault(stage, OPENS, "EIO:when=2", stage.work / "data/addresses"))  # the diagnosis reads it too
+    assert "addresses: Input/output error" in said, said
+
     start_ready(agent)
     assert keys_of(agent) == {NEW} and "draining=yes" in agent.run("members") and agent.run("kv get", "greeting").strip() == "hello"
     assert "repair" in agent.run("service checks")
