@@ -54,6 +54,7 @@ class Messages:
     def send(self, member: str, payload: bytes, reliable: bool) -> Steps[Delivery]:
         texts = [native.name_of(member, "member"), as_bytes("payload", payload)]
         delivery, channel = Delivery(), self._node._channel
+        delivery._end = Result(channel.check_wait)
         if not as_truth("reliable", reliable):
             yield channel.post("send_best_effort", texts)
             delivery._finish(False, "nobody confirms a best-effort message")

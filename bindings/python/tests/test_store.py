@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import asyncio
+import threading
 import time
 import unittest
 from collections.abc import Iterator
@@ -118,6 +119,38 @@ class Mapping(unittest.TestCase):
         waiting.join(self.node.address)
         until(lambda: waiting.store.completeness == Completeness.COMPLETE)
         self.assertEqual(dict(waiting.store.items()), {"a": b"1", "b": b"2", "c": b"3"})
+
+    def test_a_poll_gives_every_change_that_waits(self) -> None:
+        watch = self.store.watch()
+        self.assertEqual([watch.wait(0).key for _ in "abc"], ["a", "b", "c"])
+        self.assertRaises(TimeoutError, watch.wait, 0)
+
+        for number in range(200):  # several pages of changes that the watch does not report
+            self.store.delete(f"absent/{number}")
+        del self.store["b"]
+        self.assertEqual(watch.wait(0), Update("b", None))
+        self.assertRaises(TimeoutError, watch.wait, 0)
+
+    def test_a_watch_times_out_beside_changes_that_it_does_not_report(self) -> None:
+        post, watch = self.node._channel.post, self.store.watch("flags/")
+
+        def change_and_post(name: str, *arguments: Any, **options: Any) -> object:
+            self.assertLess(time.monotonic(), end, "the wait does not end")
+            post("delete", [b"flags/absent"], [1])
+            post("put", [b"other", b""], [0, 1])
+            return post(name, *arguments, **options)
+
+        end = time.monotonic() + PATIENCE / 2
+        with mock.patch.object(self.node._channel, "post", change_and_post):
+            self.assertRaises(TimeoutError, watch.wait, 0.05)
+
+    def test_a_watch_times_out_while_the_node_stands_still(self) -> None:
+        may_go_on, watch = threading.Event(), self.store.watch()
+        self.node._channel.post("run", function=hearsay.native.ON_RUN(lambda _: may_go_on.wait(PATIENCE)))
+        self.assertRaises(TimeoutError, watch.wait, 0)
+
+        may_go_on.set()
+        self.assertEqual(watch.wait(PATIENCE), Update("a", b"1"))
 
     def test_a_task_watches_until_the_node_closes(self) -> None:
         async def watch() -> list[Update]:
