@@ -10,7 +10,7 @@ import re
 import subprocess
 import time
 from pathlib import Path
-from typing import Any, Sequence
+from typing import Any, Iterator, Sequence
 
 import disk
 import recording
@@ -45,22 +45,29 @@ class Host:
 
     def boot(self, image: Image, records: bool = False, environment: Sequence[str] = ()) -> None:
         """Starts an agent on this image. Its uptime begins anew, as after a real boot."""
+        self.insert(image)
+        shift = BOOT_SECONDS - int(time.monotonic())
+        prefix = [*(recording.command(self.trace) if records else ()), 'unshare', '--time', f'--monotonic={shift}', f'--boottime={shift}']
+        self.start([*prefix, 'env', *environment],
+                   ['--encrypt', self.given_key, '--items-dir', f'{self.root}/items',
+                    '--event-handler', f'item=echo "item $HEARSAY_ITEM_ID" >>{self.handled}',
+                    *(f'--retry-join=127.0.0.{number}' for number in (1, 2, 3))])
+
+    def insert(self, image: Image) -> None:
         self.booted_from = image
         disk.write_image(self.root, image)
-        shift = BOOT_SECONDS - int(time.monotonic())
-        command = ['unshare', '--time', f'--monotonic={shift}', f'--boottime={shift}', 'env', *environment,
-                   self.program, 'agent', '--node', self.name, '--store', '--encrypt', self.given_key, '--retry-interval', '1s',
-                   '--data-dir', f'{self.root}/data', '--items-dir', f'{self.root}/items',
+
+    def start(self, prefix: Sequence[str], flags: Sequence[str]) -> None:
+        """Starts an agent on the files that the host has now."""
+        command = [*prefix, self.program, 'agent', '--node', self.name, '--store', '--retry-interval', '1s', '--data-dir', f'{self.root}/data',
                    '--event-handler', f'user=echo "event $SERF_USER_EVENT" >>{self.handled}',
-                   '--event-handler', f'item=echo "item $HEARSAY_ITEM_ID" >>{self.handled}',
                    '--event-handler', f'events-missed=echo "missed $HEARSAY_EVENT_FROM" >>{self.handled}',
-                   *(f'--{flag}={self.address}' for flag in ('bind', 'rpc-addr', 'http-addr')),
-                   *(f'--retry-join=127.0.0.{number}' for number in (1, 2, 3))]
-        self.process = self.stage.spawn(self.log, (recording.command(self.trace) if records else []) + command)
+                   *(f'--{flag}={self.address}' for flag in ('bind', 'rpc-addr', 'http-addr')), *flags]
+        self.process = self.stage.spawn(self.log, command)
         self.has_booted = True
 
     def await_start(self) -> None:
-        if not soon(lambda: self.process.poll() is not None or self.http('GET', '/healthz')[0] == 200, 30):
+        if not soon(lambda: self.process.poll() is not None or self.http('GET', '/healthz')[0] == 200):
             raise Failure(f'{self.name} hangs at its start')
         if self.process.poll() is not None:
             last_words = self.log.read_text(errors='replace').splitlines()[-1].replace(f'{self.root}/', '')
@@ -84,13 +91,19 @@ class Host:
             raise Failure(f'the recording does not explain the files of {self.name}: teach recording.py the missing call')
         return recording.read(self.trace, self.root)
 
+    def call(self, *arguments: object, stdin: bytes = b'') -> subprocess.CompletedProcess[bytes]:
+        try:
+            return call([self.program, *map(str, arguments), '--rpc-addr', self.address], input=stdin, text=False, timeout=120)
+        except subprocess.TimeoutExpired:
+            raise Failure(f'`{arguments[0]}` hangs at {self.name}') from None
+
     def run(self, *arguments: object, stdin: bytes = b'') -> bytes | None:
         """The output of a command, or None if it fails."""
-        done: subprocess.CompletedProcess[bytes] = call([self.program, *map(str, arguments), '--rpc-addr', self.address], input=stdin, text=False, timeout=120)
+        done = self.call(*arguments, stdin=stdin)
         return done.stdout if done.returncode == 0 else None
 
     def http(self, method: str, path: str, body: bytes | None = None) -> tuple[int, bytes]:
-        connection = http.client.HTTPConnection(self.address, 7380, timeout=30)
+        connection = http.client.HTTPConnection(self.address, 7380, timeout=120)
         try:
             connection.request(method, path, body)
             answer = connection.getresponse()
@@ -110,10 +123,16 @@ class Host:
     def is_ready(self) -> bool:
         return self.http('GET', '/readyz')[0] == 200 and len(self.members()) == 3
 
+    def entries(self) -> Iterator[Any]:
+        after = ''
+        while page := self.get(f'/v1/kv/?prefix&partial{after}').get('entries'):
+            yield from page
+            after = '&after=' + page[-1]['key']
+
     def facts(self) -> dict[str, object]:
         """What users see at this agent, named as in workload.py."""
         facts: dict[str, object] = {}
-        for entry in self.get('/v1/kv/?prefix&partial').get('entries', []):
+        for entry in self.entries():
             if not entry['key'].startswith('_service/'):
                 facts['kv/' + entry['key']] = digest(base64.b64decode(entry['value']))
         for service in self.get('/v1/services?node=n1').get('services', []):

@@ -4,27 +4,19 @@ from __future__ import annotations
 
 import errno
 import random
-import subprocess
-import tempfile
 from argparse import Namespace
-from pathlib import Path
-from typing import Any, Callable, Iterable, Iterator, NamedTuple
+from typing import Iterable, Iterator
 
 import disk
 from disk import Entry, Image
+from failing_disk import Fault, library
 from hosts import Host
 from recording import Operation
+from runner import Trial
 from trials import Recording, boot_alone, boot_damaged, boot_together, cut_repeatedly, fail_calls, orphaned_names
 from workload import NEVER, allowed
 
 WITHOUT_CHECKSUM = ('data/services.json', 'data/services.journal', 'data/runtime-tags.json')
-
-
-class Trial(NamedTuple):
-    label: str
-    function: Callable[..., Any]
-    arguments: tuple[Any, ...]
-    is_in_every_sample: bool = False
 
 
 def crash_states(operations: list[Operation], chance: random.Random) -> Iterable[tuple[str, float, Image]]:
@@ -71,14 +63,13 @@ def live(recorded: Recording, options: Namespace, chance: random.Random) -> Iter
 
 
 def errors(recorded: Recording, options: Namespace, chance: random.Random) -> Iterator[Trial]:
-    library = Path(tempfile.mkdtemp()) / 'fail_io.so'
-    subprocess.run(['cc', '-shared', '-fPIC', '-o', library, Path(__file__).with_name('fail_io.c'), '-ldl'], check=True)
+    library()
     _, operations = recorded
     for number in (0, 1):
         for first in range(1, 1 + sum(operation.kind in ('write', 'sync', 'rename') for operation in operations[number])):
             error, count = chance.choice((errno.EIO, errno.ENOSPC)), chance.choice((1, 1, 10, 1000000))
             label = f'n{number + 1} {errno.errorcode[error]} for {count} calls from #{first}'
-            yield Trial(label, fail_calls, (library, number, f'{first} {count} {error}', options.seed))
+            yield Trial(label, fail_calls, (number, Fault('@(write|sync|rename) *', first, error, count), options.seed))
 
 
 def damaged_contents(content: bytes, chance: random.Random) -> Iterator[tuple[str, bytes | None]]:

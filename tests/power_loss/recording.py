@@ -57,7 +57,7 @@ def _decode(name: str, arguments: str, result: int, opened: str, root: Path) -> 
 
     texts = [_unescape(quoted or annotation) for quoted, annotation in TEXT.findall(arguments)]
     words = arguments.split(', ')
-    if name == 'sync_file_range':  # fail_io.c marks a failed fsync in this way
+    if name == 'sync_file_range':  # failing_disk.c marks a failed fsync in this way
         return 'failed-sync', path(texts[0])
     if result < 0:
         return None

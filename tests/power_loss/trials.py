@@ -4,11 +4,11 @@ import random
 import re
 import threading
 import time
-from pathlib import Path
 
 import disk
 import recording
 from disk import Image
+from failing_disk import FailingDisk, Fault
 from hosts import Failure, Host
 from recording import Operation
 from stage import freeze, soon
@@ -116,11 +116,12 @@ def boot_damaged(hosts: list[Host], images: list[Image], values: Values) -> list
     return notes
 
 
-def fail_calls(hosts: list[Host], library: Path, number: int, plan: str, seed: float) -> list[str]:
+def fail_calls(hosts: list[Host], number: int, fault: Fault, seed: float) -> list[str]:
     """One disk fails for a while. The cluster must heal without a restart, and then survive a power loss."""
-    for host in hosts:
-        host.boot({}, True, (f'LD_PRELOAD={library}', f'FAIL_IO={plan} {host.root}') if host is hosts[number] else ())
     victim, user = hosts[number], User(hosts[0], random.Random(seed))
+    failing = FailingDisk(victim.root)
+    for host in hosts:
+        host.boot({}, True, failing.variables(fault) if host is victim else ())
     try:
         victim.await_start()
     except Failure:
@@ -129,15 +130,15 @@ def fail_calls(hosts: list[Host], library: Path, number: int, plan: str, seed: f
         victim.boot(disk.read_image(victim.root), True)  # as a supervisor would
     soon(lambda: all(host.is_ready() for host in hosts), 10)
     user.do_everything()
-    victim.root.with_suffix('.repaired').touch()
+    failing.repair()
 
-    first_fault = (re.findall('fail_io: (.*)', victim.log.read_text()) or ['nothing'])[0]
+    first_fault = next((f'{call.kind} {call.file}' for call in failing.calls() if call.has_failed), 'nothing')
     try:
         check_cluster(hosts, allowed(user.requests))
         boot_together(hosts, cut_power(hosts, 'synced', random.Random(seed)), allowed(user.requests))
     except Failure as failure:
         raise Failure(f'after a failed {first_fault}: {failure}') from None
-    return ['the first failure hit ' + re.sub('[0-9a-f]{64}', 'ID', first_fault)]
+    return ['the first failure hit ' + first_fault]
 
 
 def cut_power(hosts: list[Host], model: str, chance: random.Random) -> list[Image]:

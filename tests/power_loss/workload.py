@@ -19,6 +19,7 @@ class Request:
     began: float
     confirmed: float = NEVER
     refused: float = NEVER
+    complaint: str = ''  # the command and its error, if it failed
 
 
 def allowed(requests: list[Request], moment: float = NEVER, only_everywhere: bool = False) -> Values:
@@ -43,24 +44,33 @@ class User:
         self.requests: list[Request] = []
         self.events: list[str] = []
 
-    def _begin(self, changes: dict[str, object], is_everywhere: bool) -> Request:
+    def _request(self, changes: dict[str, object], is_everywhere: bool, send: Callable[[Request], None]) -> None:
         self.requests.append(Request(changes, is_everywhere, time.time()))
-        return self.requests[-1]
+        send(self.requests[-1])
 
     def _command(self, changes: dict[str, object], *arguments: object, is_everywhere: bool = False, stdin: bytes = b'') -> None:
-        request = self._begin(changes, is_everywhere)
-        if self.host.run(*arguments, stdin=stdin) is not None:
-            request.confirmed = time.time()
+        def send(request: Request) -> None:
+            done = self.host.call(*arguments, stdin=stdin)
+            if done.returncode == 0:
+                request.confirmed = time.time()
+            else:
+                request.complaint = f'`{arguments[0]}` says: {(done.stdout + done.stderr).decode(errors="replace")}'
+
+        self._request(changes, is_everywhere, send)
 
     def write(self, key: str, size: int, copies: int = 1) -> None:
         """The size 0 deletes."""
-        value = self.chance.randbytes(size // 2).hex().encode()
-        request = self._begin({'kv/' + key: digest(value) or None}, copies == 3)
-        status, _ = self.host.http('PUT' if size else 'DELETE', f'/v1/kv/{key}?copies={copies}&timeout={self.timeout}', value)
-        if status == 200:
-            request.confirmed = time.time()
-        elif status == 503:
-            request.refused = time.time()
+        method, value = 'PUT' if size else 'DELETE', self.chance.randbytes(size // 2).hex().encode()
+
+        def send(request: Request) -> None:
+            status, body = self.host.http(method, f'/v1/kv/{key}?copies={copies}&timeout={self.timeout}', value)
+            if status == 200:
+                request.confirmed = time.time()
+            else:
+                request.complaint = f'{method} answers {status}: {body.decode(errors="replace")}'
+                request.refused = time.time() if status == 503 else NEVER
+
+        self._request({'kv/' + key: digest(value) or None}, copies == 3, send)
 
     def register(self, name: str) -> None:
         port = self.chance.randrange(1024, 65536)
