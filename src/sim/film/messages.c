@@ -4,6 +4,8 @@
  */
 #include "sim/film/messages.h"
 
+#include "sim/world/world.h"
+
 #include "core/wire/frames.h"
 #include "core/wire/packet.h"
 
@@ -133,11 +135,11 @@ static void write_message(struct text *out, struct hearsay_bytes bytes)
 
 static void write_datagram(struct text *out, struct hearsay_bytes bytes)
 {
-    struct envelope envelope = {.memory = &memory_system};
+    struct envelope envelope = {.memory = &world_memory};
     struct buffer scratch[2];
     struct packet packet;
-    buffer_init(&scratch[0], &memory_system);
-    buffer_init(&scratch[1], &memory_system);
+    buffer_init(&scratch[0], &world_memory);
+    buffer_init(&scratch[1], &world_memory);
 
     bool is_open = packet_open(&envelope, bytes, scratch, &packet) == ENVELOPE_OK;
     for (unsigned i = 0; is_open && i < packet.count; i++) {

@@ -9,7 +9,7 @@
 #include "sim/paper/paper.h"
 #include "sim/world/warm.h"
 
-#include "core/base/check.h"
+#include "common/text.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -92,12 +92,11 @@ static bool measure(struct paper *paper, enum hearsay_store_mode mode, const cha
     options.node.store_interval_ms = PERIOD_US / 1000;
     options.node.eager = 0;
     paper_begin(paper, what, count);
-    double *values = calloc(count, sizeof *values);
+    double *values = must(calloc(count, sizeof *values));
     struct cluster *cluster = cluster_create(&options);
     s.cluster = cluster;
-    bool is_good = values != NULL && warm_start(cluster, NODES);
-    s.trial_of = calloc(NODES, sizeof *s.trial_of);
-    CHECK(s.trial_of != NULL);
+    bool is_good = warm_start(cluster, NODES);
+    s.trial_of = must(calloc(NODES, sizeof *s.trial_of));
     for (uint32_t i = 0; is_good && i < count; i++) {
         values[i] = spread_once(&s);
         is_good = values[i] >= 0;

@@ -4,6 +4,7 @@
  */
 #include "sim/world/heap.h"
 
+#include "common/text.h"
 #include "core/base/check.h"
 
 #include <stdlib.h>
@@ -68,15 +69,13 @@ static void make_room(struct heap *heap, uint32_t number)
 {
     if (number >= heap->numbers) {
         uint32_t numbers = number < 8 ? 16 : number * 2;
-        heap->places = realloc(heap->places, numbers * sizeof *heap->places);
-        CHECK(heap->places != NULL);
+        heap->places = must(realloc(heap->places, numbers * sizeof *heap->places));
         memset(heap->places + heap->numbers, 0, (numbers - heap->numbers) * sizeof *heap->places);
         heap->numbers = numbers;
     }
     if (heap->count == heap->capacity) {
         heap->capacity = heap->capacity == 0 ? 16 : heap->capacity * 2;
-        heap->entries = realloc(heap->entries, heap->capacity * sizeof *heap->entries);
-        CHECK(heap->entries != NULL);
+        heap->entries = must(realloc(heap->entries, heap->capacity * sizeof *heap->entries));
     }
 }
 
