@@ -140,7 +140,7 @@ static void on_event(void *context, struct seat *seat, const struct hearsay_even
 static void on_packet(void *context, struct host *from, struct host *to, struct hearsay_bytes bytes)
 {
     struct item_cluster *c = ((struct cluster *)context)->options.context;
-    uint64_t wait = from->sent_until > from->world->now ? from->sent_until - from->world->now : 0;
+    uint64_t wait = from->outgoing.sent_until > from->world->now ? from->outgoing.sent_until - from->world->now : 0;
     (void)to;
     (void)bytes;
     c->packets++;
