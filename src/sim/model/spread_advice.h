@@ -106,4 +106,8 @@ static inline double spread_advice_hot_s(const struct spread_advice *a)
  * budget, then the cheapest. With sites only the traffic between them counts. */
 size_t spread_advice_find(const struct spread_need *need, struct spread_advice advice[SPREAD_ADVICE_MAX], struct spread_membership *membership);
 
+/* Where the advice is unsure. Neither changes a verdict: a connection in steady use has no slow start, and most writes are in time. */
+bool spread_advice_omits_slow_start(const struct spread_need *need);
+bool spread_advice_may_be_late(const struct spread_need *need, const struct spread_advice *a);
+
 #endif
