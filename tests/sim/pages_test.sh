@@ -46,6 +46,8 @@ done <scaled
 shows() { # FILE PATTERN
     grep -q -e "$2" "$1" || fail "$1 lacks: $2"
 }
+sed -n '/^## What the model leaves out/,/^## /p' "$root/doc/reference/simulator.md" >omissions
+shows omissions "^| TCP's slow start |"
 shows spread.svg '</svg>'
 shows all 'all-to-all .* 999000 '
 shows all '^indirect pings  *[1-9]'

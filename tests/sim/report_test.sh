@@ -52,7 +52,57 @@ has page '<rect class="fault" x="2.00%" y="20" width="60.10%"'
 
 run '{"at": 1, "fault": "switch_off", "nodes": 8}'
 has text '^All nodes detected 8 failures, each within [0-9.]+ s'
-lacks text '^death of'
+lacks text '^death of|undetected'
+
+# Failures without a verdict count too, however short. A leave and a move are no failures.
+outages='{"at": 5, "fault": "crash", "nodes": "1-1"}, {"at": 10, "fault": "switch_off", "nodes": "2-5", "for": 4},
+    {"at": 20.2, "fault": "switch_off", "nodes": "6-6", "for": 0.3}, {"at": 30, "fault": "leave", "nodes": "7-7"},
+    {"at": 35, "fault": "move", "nodes": "8-8"}'
+run "$outages"
+has text '^All nodes detected the failure within'
+has text '^5 of 6 failures went undetected'
+has page '<p>5 of 6 failures went undetected'
+run "$outages" --format json
+has text '"deaths":\[\{"node":"n1"[^{]*\],"undetected_failures":5,'
+
+# A node that was down, or that hears the same again after a restart, does not count in place of one that never hears it.
+for news in write event; do
+    run '{"at": 1, "fault": "isolate", "nodes": "2-2"}, {"at": 1, "fault": "crash", "nodes": "1-1", "for": 5},
+        {"at": 5, "fault": "'$news'", "nodes": "3-3"}, {"at": 5.2, "fault": "crash", "nodes": "4-9", "for": 0.1}'
+    has text "^0 of 1 ${news}s reached all nodes"
+    has text "^$news of n3 .* 18 of 19 after"
+done
+
+# Nor does a newcomer count in place of a frozen node that never detects a failure.
+for at in 3.5 8 10 12; do # it joins through nodes that still count the member as alive
+    run '{"at": 1, "fault": "freeze", "nodes": "2-2"}, {"at": 2, "fault": "crash", "nodes": "3-3"},
+        {"at": 1, "fault": "cut", "nodes": "18-20", "others": "1-17"}, {"at": 1, "fault": "partial_dns", "nodes": "18-20"},
+        {"at": '$at', "fault": "join", "nodes": 1}'
+    has text '^Some of the nodes detected the failure'
+done
+
+# The page does not look good if a write is lost, even if all nodes agree again.
+run '{"at": 1, "fault": "write", "nodes": "3-3"}'
+has page 'class="wide good"'
+run '{"at": 1, "fault": "isolate", "nodes": "3-3", "for": 2}, {"at": 1.5, "fault": "write", "nodes": "3-3"},
+    {"at": 2, "fault": "crash", "nodes": "3-3", "for": 2}'
+has text '^All nodes agree'
+has page 'class="wide bad"'
+
+# Any path gives valid JSON.
+echo '{}' >"$work/a \"quote\" and a \\"
+"$program" sim cluster --nodes 2 --duration 1 --scenario "$work/a \"quote\" and a \\" --format json >"$work/text"
+has text '"scenario":"[^"]*/a \\"quote\\" and a \\\\","seed"'
+
+# A merged search shows a failed seed, whichever file has it.
+echo '{"seed": 1, "digest": "a", "ok": true, "inputs": 5}' >"$work/passed"
+echo '{"seed": 1, "digest": "b", "ok": false, "inputs": 3}' >"$work/failed"
+for order in passed:failed:passed failed:passed:failed passed:failed:failed; do
+    # shellcheck disable=SC2046 # a list of files
+    ! (program=$(realpath "$program") && cd "$work" && "$program" sim merge $(echo "$order" | tr : ' ') >text) || fail "exit code 0 for $order"
+    has text '^seed 1 FAILS'
+    has text '^1 seeds, 1 failed, 3 inputs$'
+done
 
 # Writes are the load, and no fault. The page plots them, and nothing that stays flat.
 run '{"at": 0.9995, "fault": "write", "nodes": "7-7", "every": 1, "bytes": 20000}'
