@@ -66,9 +66,8 @@ def a_lasting_dns_fault_outlives_a_short_one(stage: Stage) -> None:
 
 
 def a_crash_does_not_switch_a_host_on(stage: Stage) -> None:
-    """A host that refuses connections is detected within about a second."""
     off = {"fault": "switch_off", **N1}
-    assert run(stage, off, {"fault": "crash", **N1, "at": 0.1}, duration=20)["deaths"][0]["first_s"] > 3
+    assert run(stage, off, {"fault": "crash", **N1, "at": 0.1})["digest"] == run(stage, off)["digest"]
 
 
 def a_move_starts_a_node_that_was_down(stage: Stage) -> None:

@@ -11,7 +11,7 @@
 #define BEARABLE_S 600
 
 /* Seconds of CPU time. */
-#define SLICE_S 100e-9   /* a process or a line stops and goes on */
+#define SLICE_S 40e-9    /* a process or a line stops and goes on */
 #define BURST_S 100e-9   /* a burst begins and ends */
 #define PACKET_S 500e-9  /* a node reads a packet, an event, or news of a member */
 #define TURN_S 100e-9    /* a fault begins for one node */
@@ -33,6 +33,12 @@ static double size_of(const struct crowd *crowd, const struct run *run)
     return crowd->count > 0 ? crowd->count : crowd->share > 0 ? crowd->share * run->nodes : run->nodes;
 }
 
+/* Each further node makes the world's agenda slower. */
+static double slices_cost(const struct fault *fault, double nodes, double seconds)
+{
+    return nodes * seconds * 1e6 / fault->slice_us * SLICE_S * (1 + log2(fmax(nodes, 1)) / 2);
+}
+
 static double bursts_cost(const struct link *link, double node_seconds)
 {
     return link->burst_every_us == 0 ? 0 : node_seconds * 1e6 / ((double)link->burst_us + link->burst_every_us + 2) * BURST_S;
@@ -45,7 +51,7 @@ static struct cost lasting_cost(const struct fault *fault, double nodes, double 
     switch (fault->kind) {
     case FAULT_SLOW:
     case FAULT_FLAP:
-        return (struct cost){nodes * seconds * 1e6 / fault->slice_us * SLICE_S, "raise its \"slice\""};
+        return (struct cost){slices_cost(fault, nodes, seconds), "raise its \"slice\""};
     case FAULT_LINK:
         return (struct cost){bursts_cost(&fault->link, nodes * seconds), "raise its \"burst_every\""};
     case FAULT_GARBAGE:
