@@ -66,7 +66,8 @@ static hearsay_err walk(struct agent *agent, struct leftovers *l, const char *on
         } while (has_entry && err == HEARSAY_OK && bytes_equal(node_of(entry.key), bytes_of_string(name)) && !slice_is_over(&slice));
 
         if (count > 0) {
-            log_put(LOG_INFO, "agent: removed %zu service%s of %s, which is gone", count, count == 1 ? "" : "s", name);
+            log_put(LOG_INFO, "agent: removed %zu service%s of %s, which %s", count, count == 1 ? "" : "s", name,
+                    status_of(agent, name) == HEARSAY_ALIVE ? "has no store" : "is gone");
         }
         *removed += count;
     }
@@ -78,14 +79,9 @@ static hearsay_err walk(struct agent *agent, struct leftovers *l, const char *on
     return err;
 }
 
-const char *leftovers_prune(struct agent *agent, const char *node, struct text *cursor, uint64_t *removed)
+hearsay_err leftovers_prune(struct agent *agent, const char *node, struct text *cursor, uint64_t *removed)
 {
-    enum hearsay_status status = status_of(agent, node);
-    if (status == HEARSAY_ALIVE || status == HEARSAY_SUSPECT || status == HEARSAY_LEAVING) {
-        return "that node is running: remove its services there, with `hearsay service deregister`";
-    }
-    hearsay_err err = walk(agent, NULL, node, cursor, removed);
-    return err == HEARSAY_OK ? NULL : hearsay_err_text(err);
+    return walk(agent, NULL, node, cursor, removed);
 }
 
 /* ---- by itself ---- */

@@ -20,8 +20,9 @@ struct leftovers {
 
 void leftovers_open(struct leftovers *l, struct agent *agent);
 void leftovers_close(struct leftovers *l);
-/* Deletes and counts one slice of the entries of a node that is not running now. An empty name stands for all nodes that are unknown or
- * have left. The cursor is empty before the first slice and after the last. Returns NULL or a static error. */
-const char *leftovers_prune(struct agent *agent, const char *node, struct text *cursor, uint64_t *removed);
+/* Deletes and counts one slice of the entries of another node. An empty name stands for all nodes that are unknown or have left. The
+ * cursor is empty before the first slice and after the last. Returns HEARSAY_ERR_RESERVED for a running node, unless it is known to have
+ * no store. */
+hearsay_err leftovers_prune(struct agent *agent, const char *node, struct text *cursor, uint64_t *removed);
 
 #endif

@@ -40,6 +40,16 @@ bool owned_may_write(const struct replica *s, const struct members *m, const str
     return !owned_is_key(entry->key) || is_allowed(s, m, entry, s->origin);
 }
 
+uint32_t owned_find_owner(const struct members *m, struct hearsay_bytes key)
+{
+    return owner_of(key).size == 0 ? MEMBERS_NONE : members_find(m, owner_of(key));
+}
+
+hearsay_err owned_delete_for_owner(struct replica *s, struct turn *turn, struct hearsay_bytes key, uint32_t *ticket)
+{
+    return replica_put_as(s, turn, origin_of(s, owner_of(key)), &(struct hearsay_entry){.key = key, .is_tombstone = true}, 0, 1, ticket);
+}
+
 bool owned_write_again(struct replica *s, struct turn *turn, struct hearsay_bytes key)
 {
     const struct entry *ours = store_find(&s->store, entry_place(&s->store.keys, key), key);

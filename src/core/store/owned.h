@@ -4,6 +4,9 @@
  * are taken in, and the owner, when it hears of it, says it again with a newer version, as SWIM refutes a suspicion. Who is gone can say
  * nothing more: then anybody may delete. It trusts the version's origin, as all of the store does; who has the cluster's secret can forge
  * that too.
+ *
+ * An owner that runs without a store cannot delete its keys. A node that has just heard so from the owner itself may delete them in its
+ * name. The others, of any release, then take the delete without having to know that too.
  */
 #ifndef HEARSAY_STORE_OWNED_H
 #define HEARSAY_STORE_OWNED_H
@@ -31,6 +34,9 @@ static inline bool owned_is_service(struct hearsay_bytes key)
 
 /* May this node write it? */
 bool owned_may_write(const struct replica *s, const struct members *m, const struct hearsay_entry *entry);
+/* The slot of the key's owner, or MEMBERS_NONE. */
+uint32_t owned_find_owner(const struct members *m, struct hearsay_bytes key);
+hearsay_err owned_delete_for_owner(struct replica *s, struct turn *turn, struct hearsay_bytes key, uint32_t *ticket);
 /* Writes what we last said of our key with a new version, or that there is no such key. False if that must wait. */
 bool owned_write_again(struct replica *s, struct turn *turn, struct hearsay_bytes key);
 /* May it be taken from others? Counts and refutes what is refused. */

@@ -154,6 +154,22 @@ def balancers_get_no_virtual_address(lab):
     assert offered() == {"d1": True} and consul("?passing") == {"d1"}
 
 
+def a_device_without_its_store_is_reported(lab):
+    hub = server(lab, "hub", 1).start(*key(lab), *HUB)
+    first, second = (home(lab, number).start(*key(lab), *DEVICE, *JOIN, "--store") for number in (1, 2))
+    expect_members(hub, first, second)
+    for device in first, second:
+        device.run("service", "register", "web")
+    expect_output(first, "d2", "service", "list", "web")
+
+    second.stop()
+    second.start(*key(lab), *DEVICE, *JOIN)
+    expect_output(hub, "Member d2 runs without a store", "status")
+    assert first.run("service", "prune", "d2") == "Removed 1 service.\n"
+    within("the problem ends", lambda: "services-stale" not in hub.ask("status").stdout)
+    assert not second.logged("Member d1 runs without")
+
+
 def attachments_are_logged_and_counted(lab):
     """More devices attach at once than one check of the hub logs."""
     hub = server(lab, "hub", 1).start(*key(lab), *HUB, "--http-addr", "127.0.0.1:7380")
@@ -372,4 +388,5 @@ play([a_lost_hub_is_the_only_failure, devices_use_every_feature, wrong_settings_
       a_device_keeps_its_address_wherever_it_starts, a_device_gets_a_new_card_and_crashes, a_device_with_a_taken_name_exits,
       a_key_rotation_reaches_devices_over_ipv6, balancers_get_no_virtual_address, programs_share_a_set_and_messages,
       hubs_that_miss_each_other_say_so, a_member_that_cannot_use_hubs_is_named, attachments_are_logged_and_counted,
-      a_device_with_only_ipv6_uses_a_hub_that_advertises_ipv4, a_change_of_hub_is_logged_with_the_real_address])
+      a_device_with_only_ipv6_uses_a_hub_that_advertises_ipv4, a_change_of_hub_is_logged_with_the_real_address,
+      a_device_without_its_store_is_reported])
