@@ -135,7 +135,8 @@ static void a_role_of_the_users_own_makes_no_product(void **context)
     (void)context;
     const char *const roles[] = {"nomad", "consul", "node"};
     for (size_t i = 0; i < 3; i++) {
-        const struct node own[] = {{"a", roles[i], "", ""}, {"b", roles[i], "east", ""}, {"c", roles[i], "east", "4711"}, {"d", roles[i], "", "1.2.3"}};
+        const struct node own[] = {
+            {"a", roles[i], "", ""}, {"b", roles[i], "east", ""}, {"c", roles[i], "east", "4711"}, {"d", roles[i], "", "1.2.3"}};
         assert_int_equal(product_of_serf(own, 4).kind, PRODUCT_SERF);
     }
 

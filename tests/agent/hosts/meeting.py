@@ -201,8 +201,7 @@ def start_with_few_retries(machine, seed):
 
 def retry_max_spares_a_host_that_its_seed_has_joined(lab):
     a, b = in_lan(lab, 1), in_lan(lab, 2)
-    a.shell("nft 'add table ip t; add chain ip t out { type filter hook output priority 0; };"
-            "add rule ip t out tcp dport 7946 reject with tcp reset'")  # so no attempt of its own can succeed
+    add_rules("output", "tcp dport 7946 reject with tcp reset", inside=a.inside)  # so no attempt of its own can succeed
     start_with_few_retries(a, "192.168.1.2")
     b.start("--join", "192.168.1.1")
     throughout(8, "they are a cluster", lambda: len(a.members()) == 2)
