@@ -26,9 +26,10 @@ static inline bool unread_is_missing(int error)
     return error == ENOENT || error == ENOTDIR;
 }
 
+/* These say nothing about the disk. A socket in a file's place gives ENXIO. */
 static inline bool unread_is_barred(int error)
 {
-    return error == EACCES || error == EPERM || error == EISDIR || error == ELOOP;
+    return error == EACCES || error == EPERM || error == EISDIR || error == ELOOP || error == ENXIO || error == ENAMETOOLONG;
 }
 
 static inline bool unread_is_error(int error)

@@ -9,6 +9,7 @@ import resource
 import shlex
 import shutil
 import signal
+import socket
 import sys
 from contextlib import suppress
 from pathlib import Path
@@ -176,6 +177,15 @@ def files_of_root_are_set_aside_and_never_replaced(stage: Stage) -> None:
     assert {file: file.read_bytes() for file in kept} == kept
 
 
+def a_socket_in_the_place_of_a_file_does_not_stop_the_start(stage: Stage) -> None:
+    (stage.work / "data").mkdir()
+    for name in "cluster", "names", "own-address", "runtime-tags.json", "keyring.json":
+        with socket.socket(socket.AF_UNIX) as other:
+            other.bind(str(stage.work / "data" / name))
+
+    start_ready(Agent(stage, "a", 1, "--encrypt", OLD, "--data-dir", str(stage.work / "data")))
+
+
 def damaged_services_are_copied_without_a_second_read(stage: Stage) -> None:
     file = stage.work / "data/services.json"
     file.parent.mkdir()
@@ -283,6 +293,7 @@ def an_ended_maintenance_stays_ended_if_the_journal_cannot_be_removed(stage: Sta
 enter("strace true")
 play_side_by_side([a_repeated_removal_of_a_key_is_saved, a_rotation_after_a_start_on_a_full_disk_is_kept,
                    a_read_error_stops_the_start_and_changes_nothing, files_of_root_are_set_aside_and_never_replaced,
+                   a_socket_in_the_place_of_a_file_does_not_stop_the_start,
                    damaged_services_are_copied_without_a_second_read, unread_notes_of_handlers_are_not_cleared,
                    an_error_while_opening_the_store_is_named_or_passes, an_exceeded_quota_is_a_full_disk,
                    a_short_write_of_services_names_its_cause, a_damaged_store_advises_a_backup_that_works,
