@@ -1,0 +1,75 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# What unreadable files and failing disks can still cause. Each case needs two mishaps, or one and an unusual setup.
+#
+#     tests/limits/stored_files.py build/hearsay [TEST]
+import base64
+import json
+import os
+import signal
+import sys
+
+sys.path.insert(1, f"{sys.path[0]}/../lib")
+from stage import Agent, Stage, play_side_by_side, within
+from tracing import failing, need_attaching
+
+OLD, NEW, THIRD = (base64.b64encode(bytes([byte]) * 32).decode() for byte in (1, 2, 3))
+
+
+def a_file_that_becomes_readable_is_replaced_by_the_next_save(stage: Stage) -> None:
+    """unread_set_aside of src/common/unread.h looks at the present permission. It does not know that the start went without the file.
+    The remedy is to restart the agent before the next change, as its log advises."""
+    program = stage.work / "without-privileges"
+    drop = "setpriv --bounding-set=-dac_override,-dac_read_search" if os.geteuid() == 0 else ""
+    program.write_text(f'#!/bin/sh\nexec {drop} "{sys.argv[1]}" "$@"\n')
+    program.chmod(0o755)
+
+    keyring = stage.work / "data/keyring.json"
+    agent = Agent(stage, "a", 1, "--encrypt", OLD, "--data-dir", str(keyring.parent)).start()
+    agent.run("keys install", NEW)
+    agent.stop()
+
+    keyring.chmod(0)
+    agent.start(str(program))
+    keyring.chmod(0o600)
+    agent.run("keys install", THIRD)
+    assert json.loads(keyring.read_text()) == [OLD, THIRD] and not list(keyring.parent.glob("*.unread"))
+
+
+def a_long_path_cuts_the_advice_on_a_damaged_store(stage: Stage) -> None:
+    """The message has 400 bytes (`problem` of src/driver/storage/storage.c), which leaves about 150 for the path."""
+    store = stage.work / ("long" * 40) / "store.db"
+    agent = Agent(stage, "a", 1, "--data-dir", str(store.parent)).start()
+    lines = (json.dumps({"key": f"key/{i}", "value": base64.b64encode(os.urandom(900)).decode()}) + "\n" for i in range(10000))
+    (stage.work / "import").write_text("".join(lines))  # more than SQLite's cache holds
+    agent.run("kv import", str(stage.work / "import"))
+    agent.stop()
+
+    agent.start()
+    with store.open("r+b") as file:
+        file.write(b"\xff" * store.stat().st_size)
+    said = next(filter(None, (agent.call("kv put", f"key/{i}", "new").stderr for i in range(0, 10000, 500))))
+    assert "`hearsay kv backup` before a restart" in said and "from the other members" not in said, said
+
+
+def an_evicted_agent_serves_stale_keys_if_its_mark_could_not_be_removed(stage: Stage) -> None:
+    """remove_mark of src/agent/storage/complete_mark.c tries only once. The remedy is to remove store.complete by hand."""
+    need_attaching(stage)
+    mark = stage.work / "data/store.complete"
+    b = Agent(stage, "b", 2, "--encrypt", OLD).start()
+    a = Agent(stage, "a", 1, "--encrypt", OLD, "--data-dir", str(mark.parent), "--retry-join", b.ip).start()
+    within("its store is complete", mark.exists)
+    a.run("kv put", "greeting", "hello")
+
+    with failing(stage, a.process.pid, "?unlink,unlinkat", "EIO", mark) as trace:
+        b.run("evict", "a")
+        within("the removal fails", lambda: "INJECTED" in trace.read_text())
+    b.stop(signal.SIGKILL)
+    a.stop()
+
+    assert "greeting" in a.start().run("kv backup", "--stale", "--timeout", "60s", "-")
+
+
+play_side_by_side([a_file_that_becomes_readable_is_replaced_by_the_next_save, a_long_path_cuts_the_advice_on_a_damaged_store,
+                   an_evicted_agent_serves_stale_keys_if_its_mark_could_not_be_removed])
