@@ -86,6 +86,17 @@ class Finalizers(OwnThreadTest):
                 self.assertRaisesRegex(hearsay.Error, WHY, node.call, lambda _: wait())
         self.assertRaisesRegex(hearsay.Error, WHY, node.call, lambda _: node.call(str))
 
+    def test_a_wait_with_a_timeout_ends_as_if_its_time_were_up(self) -> None:
+        node, watch = self.node, self.node.store.watch()
+
+        def drain() -> None:
+            while node.wait(1) is not None:
+                pass
+
+        for run in self.on_reader, lambda function: node.call(lambda _: function()):
+            self.assertIsNone(run(drain))
+            self.assertIsNone(run(lambda: self.assertRaisesRegex(TimeoutError, WHY, watch.wait, 1)))
+
     def test_a_delete_takes_effect_although_it_raises(self) -> None:
         self.node.store["key"] = b""
         self.assertIn(WHY, str(self.on_reader(lambda: self.node.store.delete("key"))))
