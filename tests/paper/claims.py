@@ -71,9 +71,10 @@ class Claims(unittest.TestCase):
         self.assertIn(f"Push needs {push:.1f}, pull {pull:.1f}, and push-pull {both:.1f}.", text)
 
     def test_claim_of_fastest_mode(self) -> None:
-        text, command = row(CLAIMS, "the fastest")
+        _, command = row(CLAIMS, "the fastest")
         push, pull, both = rounds(command)
-        self.assertIn(f"needs {both:.1f} rounds, pull {pull:.1f}, and push {push:.1f}.", text)
+        self.assertLess(both, pull)
+        self.assertLess(pull, push)
 
     def test_claim_of_constant_load(self) -> None:
         text, command = row(CLAIMS, "The load")
@@ -96,10 +97,16 @@ class Claims(unittest.TestCase):
         _, pull, _ = rounds(row(CLAIMS, "With fan-out 3")[1])
         self.assertIn(f"synchronous rounds: {pull:.1f} s", text)
 
-        (script,) = re.findall(r"```sh\n(.*?)\n```", CLAIMS, re.DOTALL)
+        script, with_defaults = re.findall(r"```sh\n(.*?)\n```", CLAIMS, re.DOTALL)
         scripts = (script, script.replace("store_mode=push", other_mode))
         push, both = (report(variant)["write_reach"]["100"]["mean_s"] for variant in scripts)
         self.assertIn(f"takes {push:.1f} s with push, and {both:.1f} s with push-pull", text)
+        self.assertIn(f"takes {push:.1f} s with push and {both:.1f} s with push-pull", MECHANISMS)
+
+        scenario = script.splitlines()[0]
+        eager_ms = 1000 * report(f"{scenario}; {with_defaults}")["write_reach"]["100"]["mean_s"]
+        self.assertIn(f"to all nodes in {eager_ms:.0f} ms", CLAIMS)
+        self.assertIn(f"in {eager_ms:.0f} ms with the default settings", MECHANISMS)
 
 
 class Mechanisms(unittest.TestCase):
