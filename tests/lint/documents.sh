@@ -63,7 +63,7 @@ for name in $(grep -oh '\./dev bench [a-z -]*' $pages | sed 's/.* bench //;s/--.
     echo " $benchmarks " | grep -q -F -e " $name " || complain "no such benchmark: ./dev bench $name"
 done
 for package in $(sed -n "s/^for_[a-z_]*='\(.*\)'\$/\1/p" dev); do
-    grep -q -w -e "$package" HACKING.md || complain "HACKING.md does not explain the package $package"
+    grep -q -w -e "$package" internals/build.md || complain "internals/build.md does not explain the package $package"
 done
 rows=$(sed -n '/^## What it costs/,/^## When to choose it/{/^|/p}' README.md)
 [ -n "$rows" ] || complain 'README.md has no figures'
