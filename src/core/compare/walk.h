@@ -1,11 +1,26 @@
 /* SPDX-License-Identifier: MIT
  *
- * Walks two hash trees (Merkle trees) to find where they differ, for the shared store and for the data of programs. One side describes a
- * node: a large one by the digests of its 16 children, a small one by a print (a short hash) of each row. The other side compares that with
- * its own node, and describes the children that differ. Digests and prints are cut to 32 bits and salted anew for each walk, so a
- * difference that one walk misses shows in the next.
+ * Finds where two Merkle trees differ, without sending the rows that are equal. The shared store and the replicated sets both use it.
  *
- * The walk keeps no state. It knows neither where the rows are nor how descriptions travel.
+ * Each row has a position, which in the store is the hash of its key. A node of the tree covers the positions with one prefix, and its 16
+ * children extend that prefix by one hexadecimal digit. A node's digest is the sum of the hashes of its rows. The two sides take turns:
+ *
+ *  1. One side describes a node that differs (walk_describe). For a large node it sends the digests of the 16 children. For a node with
+ *     few rows it sends a short fingerprint (a *print*) of each row.
+ *  2. If the other side gets digests, it compares them with its own (walk_compare_children). It then takes step 1 for each child that
+ *     differs.
+ *  3. If it gets prints, it compares them with those of its own rows (walk_match). A print that only one side has is a row that differs.
+ *
+ * For example, A and B share 4,000 rows, and only A has one more, whose position begins with the digits 3c:
+ *
+ *     A to B   the digests of the nodes 0 to f, with about 250 rows each     B finds that only 3 differs
+ *     B to A   the digests of the nodes 30 to 3f, with about 16 rows each    A finds that only 3c differs
+ *     A to B   the prints of its rows in 3c                                  B lacks one of them, and asks for that row
+ *
+ * Digests and prints are cut to 32 bits, so two different ones can look equal. Each walk therefore mixes a new salt into them, and the
+ * next walk finds what this one has missed.
+ *
+ * These functions keep no state. Their caller supplies the tree, and sends the descriptions.
  */
 #ifndef HEARSAY_COMPARE_WALK_H
 #define HEARSAY_COMPARE_WALK_H

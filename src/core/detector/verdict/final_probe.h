@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * The final probe is one more direct ping before a verdict. A member that answers it stays alive, whether this node or another has
- * accused it. The ping carries the accusation, so that the member can refute it. Silence counts only if other members answered in the
- * meantime (isolation.h).
+ * Pings a suspect once more before it is declared dead. In SWIM, a suspect is dead as soon as its suspicion times out, so one member with
+ * a bad link can have healthy members declared dead. Here each node checks for itself:
+ *
+ *  1. The suspicion times out, or another member reports the death.
+ *  2. This node pings the suspect directly. That *final probe* carries the accusation, so that the suspect can refute it.
+ *  3. It also pings a few other members, to test its own link (isolation.h).
+ *  4. If the suspect answers, it stays alive. If only the others answer, it is declared dead. If they are silent too, the fault may be
+ *     ours, so the node delays its verdict and probes again.
+ *
+ * verdict.c has the table of how many final probes a suspect must miss.
  */
 #ifndef HEARSAY_DETECTOR_FINAL_PROBE_H
 #define HEARSAY_DETECTOR_FINAL_PROBE_H
