@@ -11,7 +11,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define BUCKET_BURST_US 250000u /* the usual size: the tokens of a quarter second */
+/* A bucket usually holds the tokens that accrue in this time. A much smaller bucket would slow down even a short burst, and a much larger
+ * one would let a long burst out all at once. */
+#define BUCKET_BURST_US 250000u
 
 /* The first instant at which the bucket has tokens again. It may lie in the past. */
 static inline uint64_t bucket_ready_at(uint64_t full_at, uint64_t burst_us)

@@ -10,8 +10,15 @@
 #include "core/base/bytes.h"
 
 #define SKETCH_ROWS 3
-#define SKETCH_WIDE 48   /* cells in a row; enough for about 110 differences */
-#define SKETCH_NARROW 12 /* enough for about 20 */
+
+/* The cells in each row of a full sketch, which decodes about 110 differences. It just fits into a message. Receivers accept only this
+ * width and SKETCH_NARROW, so another one would not work with older nodes. */
+#define SKETCH_WIDE 48
+
+/* The cells in each row of the small sketch that is tried first, which decodes about 20 differences. It keeps the usual repair small, and
+ * must divide SKETCH_WIDE, from which it is folded. */
+#define SKETCH_NARROW 12
+
 #define SKETCH_CELLS (SKETCH_ROWS * SKETCH_WIDE)
 
 struct sketch {

@@ -10,11 +10,20 @@
 
 #define LEVELS 17
 #define TURN_NODES 128 /* one message describes at most so many nodes; the largest answer then fits into COMPARE_MESSAGE_MAX */
-/* Wide turns have more nodes. They fit because they put off the rest of their work beyond these numbers of rows and bytes. */
+
+/* While replies come quickly, a message may grow to describe this many nodes. With far fewer, scattered differences would cost a distant
+ * replica many round trips. */
 #define WIDE_NODES 2048
+
+/* A wide message leaves the rest of its work for later once it has WIDE_UNMATCHED unmatched rows, or WIDE_BYTES bytes in all. With much
+ * higher limits, it could outgrow COMPARE_MESSAGE_MAX. */
 #define WIDE_UNMATCHED 32768
 #define WIDE_BYTES (COMPARE_MESSAGE_MAX / 2)
+
 #define BACKLOG_BYTES (sizeof(uint64_t) * 64) /* for each level and node of a turn: twice what a correct peer can cause */
+
+/* The comparison pauses when this many differences wait for the program to take them. A lower limit would interrupt it more often, and a
+ * higher one would enlarge every comparison's memory. */
 #define FOUND_AT_ONCE 1024
 
 enum comparison_phase { COMPARISON_RECEIVES, COMPARISON_ANSWERS, COMPARISON_DESCRIBES, COMPARISON_SENDS, COMPARISON_IS_DONE };

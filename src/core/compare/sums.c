@@ -8,9 +8,18 @@
 #include "core/base/cursor.h"
 #include "core/base/siphash.h"
 
+/* The buckets are sized for this many rows if the program gives no estimate. Far too low a guess makes a comparison list many rows for each
+ * bucket, and far too high a guess wastes memory. */
 #define ROWS_EXPECTED 1000000
+
+/* A bucket is meant for at least this many rows. Smaller buckets would need more memory, and larger ones would make the program list more
+ * rows for each difference. */
 #define BUCKET_ROWS_MIN 8
+
+/* This caps the memory of the sums at 256 MiB, however many rows are expected. Saved sums with more buckets are refused, so a lower limit
+ * could make existing ones unreadable. */
 #define BUCKETS_MAX (UINT64_C(1) << 24)
+
 #define SHIFT_MAX 60
 #define SAVED_MAGIC UINT64_C(0x687373756d730001) /* "hssums" and the format */
 #define SAVED_HEAD 25

@@ -4,7 +4,10 @@
  */
 #include "core/compare/walk.h"
 
-#define LEAF_ROWS 24 /* a node with more rows is divided */
+/* A node with more rows is described by its children instead of row by row. A lower limit would add round trips to the descent, and a
+ * higher one would send many fingerprints of equal rows. */
+#define LEAF_ROWS 24
+
 #define SLOTS (2 * WALK_PRINTS_MAX)
 
 static uint32_t salted(struct digest d, uint32_t salt)

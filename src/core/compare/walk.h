@@ -2,8 +2,9 @@
  *
  * Finds where two Merkle trees differ, without sending the rows that are equal. The shared store and the replicated sets both use it.
  *
- * Each row has a position, which in the store is the hash of its key. A node of the tree covers the positions with one prefix, and its 16
- * children extend that prefix by one hexadecimal digit. A node's digest is the sum of the hashes of its rows. The two sides take turns:
+ * A row is what the store calls an entry. Each row has a position, such as the hash of its key. In this file a node is a node of the tree,
+ * not a member. It covers the positions with one prefix, and its 16 children extend that prefix by one hexadecimal digit. A node's digest
+ * is the sum of the hashes of its rows. The two sides take turns:
  *
  *  1. One side describes a node that differs (walk_describe). For a large node it sends the digests of the 16 children. For a node with
  *     few rows it sends a short fingerprint (a *print*) of each row.
@@ -17,8 +18,8 @@
  *     B to A   the digests of the nodes 30 to 3f, with about 16 rows each    A finds that only 3c differs
  *     A to B   the prints of its rows in 3c                                  B lacks one of them, and asks for that row
  *
- * Digests and prints are cut to 32 bits, so two different ones can look equal. Each walk therefore mixes a new salt into them, and the
- * next walk finds what this one has missed.
+ * Digests and prints are cut to 32 bits, so two different ones can look equal. Each such descent, a *walk*, therefore mixes a new salt
+ * into them, and the next walk finds what this one has missed.
  *
  * These functions keep no state. Their caller supplies the tree, and sends the descriptions.
  */
@@ -28,6 +29,8 @@
 #include "core/base/cursor.h"
 #include "core/base/siphash.h"
 
+/* The most rows of one node that are compared one by one; a node with more is divided. The wire format numbers these rows with one byte, so
+ * the limit cannot grow. */
 #define WALK_PRINTS_MAX 256
 
 /* A node covers the positions whose first `level` bits are `index`. */

@@ -4,6 +4,8 @@
  */
 #include "core/detector/corrections.h"
 
+/* Shorter probe intervals and timeouts are raised to these, because healthy members would have no time to answer. Much higher floors would
+ * override settings that work on a fast network. */
 #define PROBE_INTERVAL_LEAST_MS 10
 #define PROBE_TIMEOUT_LEAST_MS 5
 

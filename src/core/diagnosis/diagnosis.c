@@ -110,7 +110,11 @@ static bool put_json(struct buffer *out, const char *pattern, const char *const 
 
 #define SIGHTING_WORD(kind, word, series_s) word,
 #define FACT_NUMBER(number) fact_number((char[24]){0}, number)
+
+/* A report stops listing its observations of members at this size, so that they leave room for the rest. With much less, `status` and `why`
+ * would lack evidence in a large incident. */
 #define FACTS_BYTES_MAX (HEARSAY_REPORT_MAX / 2)
+
 #define FACT_SITE_BYTES 128
 
 static const char *fact_number(char out[24], uint64_t number)

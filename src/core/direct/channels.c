@@ -10,15 +10,38 @@
 #include "core/turn/outbox.h"
 #include "core/base/search.h"
 
-#define CHANNEL_BYTES_MAX (4u << 20) /* a channel below these limits takes one more message of any size */
+/* A channel below both limits takes one more message of any size; otherwise the sender gets HEARSAY_ERR_BUSY. Lower limits would refuse
+ * short bursts, and higher ones would let one slow member tie up more memory. */
+#define CHANNEL_BYTES_MAX (4u << 20)
 #define CHANNEL_MESSAGES_MAX 16384
+
+/* The limit for all channels together, which bounds the memory when many members are slow. If it were near CHANNEL_BYTES_MAX, a few slow
+ * members would block messages to all others. */
 #define CHANNELS_BYTES_MAX (128u << 20)
+
+/* The most bytes of messages in one frame. Much smaller frames would spend more on headers and encryption, and much larger ones would need
+ * larger buffers at both ends. */
 #define CHANNEL_FRAME_BYTES (32u << 10)
-#define CHANNEL_SMALL_FRAMES 8 /* the most small frames between two acks; further small messages wait, and share a frame */
+
+/* After this many small frames without an ack, further small messages wait and share a frame. With fewer, messages would wait for a round
+ * trip more often; with many more, a burst would cost a frame for each. */
+#define CHANNEL_SMALL_FRAMES 8
+
+/* The pause before connecting again doubles between these bounds. A receiver closes the link until it has heard of our join, so longer
+ * pauses would delay the first message, and shorter ones would flood it with connections. */
 #define CHANNEL_RETRY_LEAST_US 2000u
 #define CHANNEL_RETRY_MOST_US 100000u
+
+/* A channel with unconfirmed messages checks this often whether it makes progress. With a much longer interval, the program would learn
+ * late that its messages are stuck. */
 #define CHANNEL_CHECK_US 5000000u
-#define CHANNEL_KEEPALIVE_US 15000000u /* half of links_patience_us */
+
+/* An idle channel sends an empty frame this often. This is half of links_patience_us; with twice as much, the link would be closed for lack
+ * of progress. */
+#define CHANNEL_KEEPALIVE_US 15000000u
+
+/* A channel without messages is closed after this long. With much less, occasional messages would each wait for a new connection; with much
+ * more, unused connections would stay open. */
 #define CHANNEL_IDLE_US 180000000u
 
 struct channel {

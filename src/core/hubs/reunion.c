@@ -12,8 +12,13 @@
 #include "core/streams/cluster_check.h"
 #include "core/streams/conversations.h"
 
+/* A hub checks this often whether it must invite an attached member, or visit a suspect that has no connection. Much more often would cause
+ * needless joins, and much less often would keep them apart for longer. */
 #define REUNION_CHECK_US 5000000u
-#define REJOIN_BEATS 8 /* a member that needs a hub joins again after so long without a line */
+
+/* A member that needs a hub joins again after this many heartbeat intervals without a connection. With far fewer, an ordinary change of hub
+ * would cause a join; with many more, it would find a moved hub late. */
+#define REJOIN_BEATS 8
 
 /* The first check waits for a beat, because gossip about a newcomer may still be under way. */
 void reunion_on_attach(struct caller *caller, const struct turn *turn, struct hearsay_bytes name)

@@ -4,8 +4,16 @@
  */
 #include "core/hubs/uplink_rules.h"
 
+/* The heartbeat interval follows the probe interval up to this limit. With a much higher one, a member with slow probes could be suspected
+ * before it has left a silent hub. */
 #define INTERVAL_MAX_MS 1250
-#define BUSY_HEARTBEAT_US 3000000 /* a connection that is never silent still gets a heartbeat this often */
+
+/* A connection that is never silent still gets a heartbeat this often, because only its echo proves that both directions work. With much
+ * more, a connection that can only receive would be replaced late. */
+#define BUSY_HEARTBEAT_US 3000000
+
+/* A connection that still receives counts as broken if no heartbeat is echoed for this long. With much less, a full queue would cause a
+ * change of hub; with much more, the member would stay unheard while TCP waits to resend. */
 #define UNANSWERED_MAX_US 8000000
 
 /* The interval follows the probes, but has a limit. With slow probes, a member thus leaves a silent hub before anybody suspects it. */

@@ -17,7 +17,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define UPLINK_DOUBLINGS 4 /* of the pause between two attempts at one hub */
+/* The pause between two attempts at one hub doubles at most this many times. With fewer doublings, all members would keep dialling a hub
+ * that is down; with more, they would find it late when it returns. */
+#define UPLINK_DOUBLINGS 4
 
 /* The connection to one hub. */
 struct connection_facts {

@@ -6,13 +6,36 @@
 
 #include "core/spread/packing.h"
 
+/* The first announcement follows news after this long, and the interval then doubles. A much longer wait would delay a new item at every
+ * hop, and a shorter one would add rounds. */
 #define INTERVAL_NEWS_US 5000u
+
+/* A node announces this often while it collects the members' clocks. It sends no item meanwhile, so a much longer interval would delay the
+ * first one after a start. */
 #define INTERVAL_ASKING_US 100000u
+
+/* While pieces move, announcements are at most this far apart. With much more, members would learn late of new holders; with much less, a
+ * long transfer would cause many more packets. */
 #define INTERVAL_TRAFFIC_US 250000u
+
+/* A quiet node announces this often, so that members that join or return find what they missed. A shorter interval would raise the idle
+ * traffic, and a longer one would keep them waiting. */
 #define INTERVAL_QUIET_US 2000000u
-#define NEWS_TOLD 16 /* a new item has priority in this many announcements */
+
+/* A new item has priority in this many announcements. With far fewer, it would soon compete with all old items for room; with many more, it
+ * would take room from newer ones. */
+#define NEWS_TOLD 16
+
+/* Each round goes to this many members unless the node is quiet. Fewer would spread news more slowly, and more would multiply the packets
+ * of every round. */
 #define NEWS_FANOUT 2
+
+/* The most entries in one announcement. Receivers read no further, so a higher limit would be lost on older nodes; a lower one would take
+ * more rounds to cover all items. */
 #define ENTRIES_MAX 32
+
+/* A member counts as a holder for this long after it has offered an item. With much less, holders would be forgotten before they are asked;
+ * with much more, the node would dial members that have dropped the item. */
 #define HOLDER_KEPT_US 10000000u
 
 static void shorten_interval(struct announcer *a, struct turn *turn, uint64_t interval_us)

@@ -7,14 +7,38 @@
 
 #include "core/spread/links.h"
 
+/* One item is fetched from at most this many holders at a time. With fewer, a slow holder would weigh more; with more, one item would
+ * occupy the upload slots that other members need. */
 #define OF_ONE_ITEM 5
+
+/* At most this many downloads come from one member, so that a slow member cannot occupy all of ours. It must not exceed the limit of that
+ * name in uploads.c, or the holder would refuse the rest. */
 #define OF_ONE_MEMBER 4
+
+/* This many download slots are reserved for items that have none yet. Without them, large items could keep a small one waiting; with many
+ * more, few items could use several holders. */
 #define KEPT_FOR_OTHER_ITEMS 3
+
+/* The rarest piece is chosen among about this many candidates. With far fewer, the choice would be nearly random; with many more, each
+ * request for a large item would cost more time. */
 #define PIECES_COMPARED 32
+
 #define PIECE_NONE UINT32_MAX
+
+/* An item without progress for this long gets another download, even from another site. With much less, a short delay would cause traffic
+ * between sites; with much more, a stuck holder would hold the item up. */
 #define STALLED_US 1000000u
+
+/* After this long, an idle or very slow download gives way to a better one. With much less, a short hiccup would cost a good holder its
+ * connection; with much more, a slow holder would block its pieces. */
 #define PATIENCE_US 2000000u
+
+/* A download is closed if it has waited this many times as long as an idle one needs for a piece. A lower factor would punish ordinary
+ * differences in speed, and a higher one would let a slow holder delay the item. */
 #define SLOWER_TIMES 4
+
+/* A holder that answers "busy" is asked again after this long. Much sooner would flood it with connections, and much later would leave its
+ * free slots unused. */
 #define BUSY_US 200000u
 
 struct download *downloads_find(struct downloads *s, uint32_t stream)

@@ -11,6 +11,7 @@
 #include "core/membership/reputation.h"
 #include "core/membership/site_map.h"
 
+/* The most downloads at a time, each with its own connection. With far fewer, items would wait for each other. */
 #define DOWNLOADS_MAX 10
 
 struct download {

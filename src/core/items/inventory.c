@@ -7,10 +7,23 @@
 #include "core/base/search.h"
 #include "core/turn/outbox.h"
 
+/* The most items that are known only from announcements. It must stay well below INVENTORY_MAX, or invented ids could fill the inventory; a
+ * much lower limit would make a newcomer learn of items slowly. */
 #define HEARD_MAX 1024
-#define HEARD_OF_ONE_MAX 128 /* so a member that invents ids cannot keep real ones out */
+
+/* One member may announce this many of them. If this were near HEARD_MAX, a member that invents ids could keep real items out. */
+#define HEARD_OF_ONE_MAX 128
+
+/* An item that was only announced is forgotten after this long without another announcement. With much more, ids that nobody can serve
+ * would keep real ones out for longer. */
 #define HEARD_KEPT_US 30000000u
+
+/* A dropped item is remembered for this long after its last announcement. With much less, the node would fetch it again when a member next
+ * offers it. */
 #define DROPPED_KEPT_US 3600000000u
+
+/* An item that was dropped only for now is fetched again after RETRY_FIRST_US. Each failure doubles that pause, up to RETRY_DOUBLINGS
+ * times. Shorter pauses would keep repeating a failing download, and longer ones would delay it after the cause is gone. */
 #define RETRY_FIRST_US UINT64_C(2000000)
 #define RETRY_DOUBLINGS 5
 

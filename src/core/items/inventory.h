@@ -10,8 +10,16 @@
 #include "core/wire/item_message.h"
 #include <hearsay/items.h>
 
+/* The most items that a node knows of. A full inventory forgets the oldest dropped item, which may then be fetched again, and otherwise
+ * refuses new ones. */
 #define INVENTORY_MAX 4096
+
+/* This many holders of an item are remembered. With fewer than the downloads that one item may have, it could not use them all; more would
+ * enlarge every item. */
 #define INVENTORY_HOLDERS 8
+
+/* This many members that sent pieces of an item are remembered, to credit or blame them once it is validated. With fewer, some senders of
+ * an invalid item would go unblamed. */
 #define INVENTORY_SENDERS 8
 
 enum inventory_state {

@@ -9,6 +9,8 @@
 
 #include <hearsay/items.h>
 
+/* The median is taken over our own clock and those of this many members. With fewer, a couple of wrong clocks could outvote the right
+ * ones. */
 #define ITEM_CLOCK_PEERS 6
 
 struct item_clock {

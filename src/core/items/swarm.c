@@ -7,7 +7,12 @@
 
 #include "core/spread/links.h"
 
+/* While transfers are under way, the node looks this often for stalled ones and for new ones to start. A much shorter interval would wake
+ * it needlessly, and a much longer one would leave slots idle. */
 #define REVIEW_US 50000u
+
+/* After news or the end of a transfer, the review follows this soon, so that changes that come together share one. A much longer wait would
+ * delay an item at every hop. */
 #define REVIEW_SOON_US 500u
 
 static void review_within(struct swarm *s, struct turn *turn, uint64_t delay_us)

@@ -7,7 +7,12 @@
 
 #include "core/items/inventory.h"
 
-#define TRANSFER_REQUESTS_MAX 12 /* pieces that are requested on one link and have not arrived */
+/* The most pieces that are requested on one connection and have not arrived. Fewer would slow down distant transfers. Holders refuse
+ * further requests, so a higher limit would not work with older nodes. */
+#define TRANSFER_REQUESTS_MAX 12
+
+/* The most pieces that wait for the host to read them, or to write them. A transfer that finds no room is closed, so this must stay well
+ * above TRANSFER_REQUESTS_MAX. */
 #define TRANSFER_JOBS_MAX 48
 
 struct transfer_job {

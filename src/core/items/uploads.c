@@ -7,14 +7,38 @@
 
 #include "core/spread/links.h"
 
+/* One item is served to at most this many members at a time, and others are told to try again. With many more, each would get pieces
+ * slowly, and the item would take all upload slots. */
 #define OF_ONE_ITEM 8
+
+/* A member that already has more than this many uploads gets no further one, so that it cannot occupy all slots. A much lower limit would
+ * refuse members that keep to the limit of that name in downloads.c. */
 #define OF_ONE_MEMBER 4
-#define DEAD_ENDS_MAX 2 /* uploads of one item to members that pass it on only when it is whole; fewer finish sooner */
-#define SMALL_PIECES 2  /* DEAD_ENDS_MAX does not apply to items this small: sending takes no longer than refusing */
+
+/* One item is served to only this many members that pass nothing on before they have all of it. With more, each would finish later, and so
+ * become a source later. */
+#define DEAD_ENDS_MAX 2
+
+#define SMALL_PIECES 2 /* DEAD_ENDS_MAX does not apply to items this small: sending takes no longer than refusing */
+
+/* This many pieces may always be unacknowledged. With one, the link would idle during each ack; with many more, pings would wait behind
+ * them on a slow link. */
 #define WINDOW_LEAST 2
+
+/* The window shrinks when an ack takes this much longer than 1.25 round trips. With much less, jitter would throttle the uploads; with much
+ * more, pings would wait behind a long queue of pieces. */
 #define QUEUE_TARGET_US 10000u
+
+/* Pieces whose ack is this late no longer count against the shared window. With much more, one stalled member would keep the others
+ * waiting; with much less, the window would no longer limit the queue. */
 #define OVERDUE_US 100000u
+
+/* The first estimate of an upload's round trip is capped at this. With a much higher cap, a member that answers late could hold the shared
+ * window for long; with a much lower one, distant members would seem congested. */
 #define ROUND_TRIP_MAX_US 400000u
+
+/* An upload without requests for this long may lose its slot to another member. With much less, a member that only waits for our next piece
+ * would lose it; with much more, idle members would keep others out. */
 #define IDLE_US 3000000u
 
 struct upload *uploads_find(struct uploads *s, uint32_t stream)

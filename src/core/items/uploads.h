@@ -9,7 +9,12 @@
 
 #include "core/items/transfer.h"
 
+/* The most uploads at a time, each with its own connection. With far fewer, more members would be told to try again; more would only share
+ * the same window. */
 #define UPLOADS_MAX 16
+
+/* A busy upload tells its member of our new pieces in batches of this many; an idle one does so at once. Smaller batches would cost more
+ * messages, and larger ones would offer the pieces later. */
 #define UPLOADS_NEWS_MAX 32
 
 struct upload {

@@ -29,8 +29,13 @@ static inline void lifecycle_feed(const struct turn *turn, enum phase_input inpu
     }
 }
 
-#define LIFECYCLE_START_US 1000U      /* a one-off join within this time is a part of the start */
-#define LIFECYCLE_SERVING_US 2000000U /* a program that has run alone for so long is no longer starting */
+/* An operator's join within this time belongs to the start, so the node is unready until it ends. With much more, a failing `hearsay join`
+ * could take a serving agent out of service. */
+#define LIFECYCLE_START_US 1000U
+
+/* A program that has run alone for this long may stay ready during a later join. With much less, one that is still starting could overwrite
+ * the cluster's values with its defaults; with much more, a join would interrupt its service. */
+#define LIFECYCLE_SERVING_US 2000000U
 
 /* Decides whether a join without retries puts a lone node into the phase JOINING, where it is not ready. The join may fail, so a node that
  * already serves should stay ready. For an operator's join, that is every node that has finished starting. A program may be waiting for

@@ -5,8 +5,16 @@
  */
 #include "core/membership/reputation.h"
 
+/* A member with this many strikes is asked last. With one, a single slow transfer would be enough; with many, a bad member would waste many
+ * transfers first. */
 #define STRIKES_BAD 2
+
+/* Strikes add up to at most this many. Each valid item removes one, so a much higher cap would keep a mended member distrusted for
+ * longer. */
 #define STRIKES_MAX 16
+
+/* All strikes lapse after this long without a new one. With much less, a bad member would soon be trusted again; with much more, a passing
+ * fault would count against it for long. */
 #define STRIKES_LAST_S 600
 
 static uint32_t strikes_of(const struct reputation_row *row, const struct turn *turn)

@@ -9,8 +9,13 @@
 
 #include "core/membership/members.h"
 
+/* Strikes are kept for this many members, and a further one replaces the member with the fewest. With far fewer, bad members would push
+ * each other out and be trusted again. */
 #define REPUTATION_MEMBERS 64
-#define REPUTATION_WAIT_US 3000000u /* the other members get this long to deliver */
+
+/* Other members get this long to deliver before a distrusted one is asked. With much less, distrust would have no effect; with much more,
+ * data that only such a member has would come late. */
+#define REPUTATION_WAIT_US 3000000u
 
 /* The strikes for each offence. */
 enum { REPUTATION_INVALID = 1, REPUTATION_SLOW = 1, REPUTATION_WRONG_BYTES = 4 };

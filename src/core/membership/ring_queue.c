@@ -8,7 +8,9 @@
 #include "core/membership/recipient.h"
 #include "core/wire/packet.h"
 
-#define RECENT_US 20000U /* what has left within this time may travel again */
+/* A message that has left within this time may travel again in the spare room of the next packet, in case it was lost. With much less, few
+ * would get that second copy; with much more, packets would fill up with repeats. */
+#define RECENT_US 20000U
 
 static size_t memory_of_message(const struct ring_message *message)
 {

@@ -10,6 +10,9 @@
 #include "core/wire/serf_message.h"
 
 #define SITE_SEED 23 /* part of the wire format: all nodes must order the sites alike */
+
+/* The members of each site are counted again at most this often. With much less, every join of a mass start would cause a walk through all
+ * members; with much more, partners would be chosen from outdated counts. */
 #define CENSUS_APART_US 1000000u
 
 /* The addresses and hosts of members in other sites. Nodes that share a pool, as in the simulator, keep one copy of equal sets. */

@@ -8,7 +8,8 @@
 
 #include "core/membership/members.h"
 
-#define SITE_MAP_COUNTED 64 /* sites whose sizes are known; further ones count as small */
+/* The sizes of this many sites are tracked, and any further site counts as small. More would make each count larger and slower. */
+#define SITE_MAP_COUNTED 64
 
 /* Limits the traffic between sites. A random choice of a member in another site of n members stands with the probability budget / n. So
  * each other site weighs at most as much as `budget` members of our own. */

@@ -8,7 +8,8 @@
 
 #include <hearsay/simulation.h>
 
-#define PARTNERS 128 /* a node tracks only so many peers of the store; all would take 5 GB among 5,000 nodes */
+/* A simulated node with a warm start tracks only this many peers of the store. Tracking all of them would take 5 GB among 5,000 nodes. */
+#define PARTNERS 128
 
 /* Assumes that the members from slot `first` on hold the store and are in sync with this node. A random sample of them become its
  * partners. */

@@ -4,7 +4,9 @@
  */
 #include "core/replication/pace.h"
 
-#define WORK_US 1 /* what one node or entry is taken to cost */
+/* The CPU time that one tree node or entry is taken to cost, since the core has no clock to measure it. Too low a figure lets repair exceed
+ * repair_cpu_permille, and too high a figure slows it needlessly. */
+#define WORK_US 1
 
 /* Moves free_at forward by the time that the bytes or the work cost at the configured rates, whichever is longer. */
 void pace_charge(struct pace *pace, struct turn *turn, uint64_t bytes, uint64_t work)

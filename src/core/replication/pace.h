@@ -7,8 +7,13 @@
 
 #include "core/store/replica.h"
 
+/* A repair may freeze the Merkle tree for this long, and the tree then stays unfrozen for as long. With much less, it would change in the
+ * middle of a comparison; with much more, new writes would enter it late. */
 #define PACE_HOLD_US UINT64_C(2000000)
-#define PACE_DEBT_MAX_US 1000000u /* a node answers "busy" while free_at lies further ahead than this */
+
+/* A node answers "busy" while it is further than this behind its rate limit for repair. With much less, ordinary bursts would be refused;
+ * with much more, peers could push it far beyond the limit. */
+#define PACE_DEBT_MAX_US 1000000u
 
 struct pace {
     uint64_t free_at;    /* repair has used up its budget until this instant */

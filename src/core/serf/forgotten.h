@@ -9,7 +9,9 @@
 
 #include "core/turn/turn.h"
 
-#define FORGOTTEN_MAX 4096 /* a full list drops its oldest entries */
+/* A node remembers at most this many removed members; a full list drops its oldest entries. With far fewer, a stale node could bring those
+ * members back; more would enlarge each state sync. */
+#define FORGOTTEN_MAX 4096
 
 struct forgotten {
     struct forgotten_member {

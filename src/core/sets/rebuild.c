@@ -5,6 +5,8 @@
  */
 #include "core/sets/rebuild.h"
 
+/* Buckets are marked for a new listing in blocks of this many. Smaller blocks would need more memory, and larger ones would make the
+ * program list more rows for one wrong bucket. */
 #define BLOCK_BUCKETS 16
 
 bool rebuild_init(struct set_rebuild *r, struct turn *turn, struct hearsay_sums *sums, struct set_holders *holders, bool is_built)

@@ -5,6 +5,9 @@
 #include "core/sets/recent.h"
 
 #define CHANGES_MIN 64
+
+/* A set remembers at most this many recent changes. With far fewer, writes that are on their way would look like differences and cause
+ * needless comparisons; more would cost memory under heavy writing. */
 #define CHANGES_MAX 65536
 
 static struct recent_change *nth_change(const struct recent_changes *r, uint32_t n)

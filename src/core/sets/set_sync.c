@@ -10,19 +10,52 @@
 #include "core/sets/shipment.h"
 #include "core/spread/links.h"
 
-#define SYNCS_MAX 16          /* on one node */
-#define SYNCS_OF_MEMBER_MAX 4 /* so that a slow member with many sets leaves room for others */
-#define EXCLUSIVE_US 500000U  /* no other sync of the set begins for this long after one has begun or brought rows */
+/* The most syncs on one node, each with its own stream and buffers. With far fewer, a few slow peers would hold up all other sets. */
+#define SYNCS_MAX 16
+
+/* The most syncs with one member. If this were near SYNCS_MAX, a slow member with many sets would leave no room for others. */
+#define SYNCS_OF_MEMBER_MAX 4
+
+/* No other sync of the set begins for this long after one has begun or brought rows. With much less, two peers would send the same rows;
+ * with much more, a slow peer would hold up the others. */
+#define EXCLUSIVE_US 500000U
+
+/* A busy set tries again after about this long to begin a sync that had to wait. Much sooner would only wake it needlessly, and much later
+ * would delay the repair. */
 #define CALL_AGAIN_US 100000U
-#define STEPS_AT_ONCE 2         /* steps in one instant; this bounds the work for a peer that does not wait for answers */
-#define QUICK_TURNS_US 2000000u /* for one turn of each side */
+
+/* A sync takes at most this many steps in one instant. With many more, a peer that does not wait for answers could keep the node from its
+ * other work. */
+#define STEPS_AT_ONCE 2
+
+/* Messages of a comparison grow while a turn of both sides takes less than this, and shrink otherwise. With much less, a distant replica
+ * would need many round trips; with much more, a slow program would get very long turns. */
+#define QUICK_TURNS_US 2000000u
+
+/* A sync that has sent nothing for this long tells the peer to wait. It must stay well below SILENCE_US, or the peer would give up on a
+ * slow program. */
 #define KEEPALIVE_US 2000000u
-#define SILENCE_US 10000000u        /* a sync ends after this long without any message */
-#define REQUEST_US 60000000u        /* the longest wait for one answer of our program */
-#define STANDSTILL_US 600000000u    /* the longest wait for one turn of the peer */
-#define PAUSE_US 50000u             /* the longest pause between two syncs */
-#define ROWS_AHEAD 32               /* messages of rows that may wait to be merged … */
-#define ROWS_AHEAD_BYTES (2u << 20) /* … as long as they hold less than this */
+
+/* A sync ends after this long without any message. With much less, a delayed keepalive would end it; with much more, a vanished peer would
+ * keep its place for longer. */
+#define SILENCE_US 10000000u
+
+/* The longest wait for one answer of our program. With much less, a slow database could never finish a sync; with much more, a stuck
+ * program would tie up its peers. */
+#define REQUEST_US 60000000u
+
+/* The longest wait for one turn of a peer that still sends keepalives. With much less, a slow peer could never finish; with much more, a
+ * stuck one would keep its place for longer. */
+#define STANDSTILL_US 600000000u
+
+/* After a sync, the set wakes within a random time up to this to begin the next. A much longer delay would slow down repair with several
+ * holders. */
+#define PAUSE_US 50000u
+
+/* This many messages of rows may wait to be merged, as long as they hold less than this many bytes. A smaller window would slow down
+ * distant replicas. Receivers enforce the size, so a larger one would not work with older nodes. */
+#define ROWS_AHEAD 32
+#define ROWS_AHEAD_BYTES (2u << 20)
 
 static const uint8_t sync_flags = SET_MESSAGE_QUEUES_ROWS | SET_MESSAGE_WIDE_TURNS;
 

@@ -7,7 +7,12 @@
 
 #include "core/wire/set_message.h"
 
+/* The first read asks for only this many rows, because their size is still unknown. With many more, the program might read far more large
+ * rows than one batch can take. */
 #define FIRST_BATCH 16
+
+/* Rows are read and sent in batches of about this size. Much smaller batches would need more requests to the program, and much larger ones
+ * more memory for each sync. */
 #define BATCH_BYTES (256u << 10)
 
 void shipment_init(struct shipment *s, const struct hearsay_allocator *memory)

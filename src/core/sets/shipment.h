@@ -10,7 +10,9 @@
 #include "core/base/memory.h"
 #include <hearsay/sets.h>
 
-#define SHIPMENT_ROWS 1024 /* in one message, and in one request */
+/* The most rows in one message, and in one request to the program. Fewer would slow down the copying of small rows. Receivers refuse more,
+ * so a higher limit would not work with older nodes. */
+#define SHIPMENT_ROWS 1024
 
 struct shipment {
     struct buffer positions; /* holds uint64_t in rising order */

@@ -6,15 +6,41 @@
 
 #include "core/wire/ability_bits.h"
 
+/* After an older or foreign member has spoken, the node gossips in a way that suits it for this long. With much less, such a member would
+ * miss news between its packets; with much more, the extra traffic would outlast an upgrade. */
 #define OLDER_PEER_US 60000000U
+
+/* After a member had to ask for events, packets repeat recent events for this long. With much less, the repeats would stop while loss goes
+ * on; with much more, one loss would keep packets large. */
 #define MISSED_US 60000000U
-#define LOSSY_PROBES 10       /* a loss counts for so many probe intervals */
-#define USUAL_PACKET_RATE 200 /* a lower eager_packets_per_second sets WHEN_LOW_RATE, so that this rate paces events */
-#define LARGE_CLUSTER 200     /* a smaller cluster converges sooner if it gossips all joins */
+
+/* A lost probe makes the network count as lossy for this many probe intervals, which adds random copies. With far fewer, they would stop
+ * between two losses; with many more, one loss would raise the traffic for long. */
+#define LOSSY_PROBES 10
+
+/* An eager_packets_per_second below this sets WHEN_LOW_RATE, so that this rate paces events too. A threshold above the option's default
+ * would slow down the events of every cluster. */
+#define USUAL_PACKET_RATE 200
+
+/* Above this size, a mass join spreads by state syncs instead of gossip. A smaller cluster converges sooner if it gossips all joins, while
+ * in a much larger one that gossip overloads the nodes. */
+#define LARGE_CLUSTER 200
+
+/* When this many claims wait for random gossip, each gets fewer copies. With a much higher threshold, a newcomer to a large cluster would
+ * send far more; with a much lower one, ordinary news would lose its redundancy. */
 #define BACKLOG_RUMORS 24
+
+/* Joins are counted over this time to recognise a mass join. With much more, steady growth would pass for one; with much less, only the
+ * fastest would be recognised. */
 #define CROWD_WINDOW_US 1000000U
-#define CROWD_CALM_US 400000U   /* a crowd is over when nobody has joined for so long */
-#define CROWD_MOST_US 10000000U /* joins prolong a crowd only for so long; once it has ended, further joins may start a new one */
+
+/* A mass join is over when nobody has joined for this long. With much less, a short gap would end it too early; with much more, news would
+ * stay off the rings for longer. */
+#define CROWD_CALM_US 400000U
+
+/* Joins prolong a mass join for at most this long, though further joins may then start a new one. Without a limit, a steady trickle of
+ * joins would keep it going for ever. */
+#define CROWD_MOST_US 10000000U
 
 static unsigned conditions_of_options(const struct hearsay_options *options)
 {

@@ -8,9 +8,17 @@
 
 #include "core/turn/turn.h"
 
+/* Up to this many members, random gossip costs little, so news does not take the rings and mass joins get no special treatment. With a much
+ * higher limit, clusters of medium size would send many redundant copies. */
 #define CONDITIONS_SMALL_CLUSTER 32
+
+/* Up to this many members, writes go to random members, which reaches everybody. In a larger cluster, random copies often miss a member,
+ * which then has to wait for a round. */
 #define CONDITIONS_TINY_CLUSTER 4
-#define CONDITIONS_CROWD_JOINS 24 /* so many joins within a second make a mass join, called a crowd here */
+
+/* This many joins within a second make a mass join, called a crowd here. With far fewer, ordinary growth would take news off the rings and
+ * delay crash detection; with many more, a mass start would flood the cluster with gossip. */
+#define CONDITIONS_CROWD_JOINS 24
 
 enum condition {
     WHEN_ALWAYS = 1 << 0,

@@ -4,9 +4,20 @@
  */
 #include "core/store/room.h"
 
+/* A store that was full counts as short of room until one part in this many of each limit is free. With a much smaller reserve, each
+ * expiring key would start a repair whose entries are mostly refused; with a larger one, repair would resume late. */
 #define ROOM_SPARE_SHARE 20
-#define ROOM_DEBT_US_PER_BYTE 40            /* peers may waste 25 kB a second … */
-#define ROOM_DEBT_MAX_US UINT64_C(45000000) /* … but one try stays within the minute for which store-full lasts */
+
+/* Each byte that a full store had to refuse makes it turn repairs away for this long, so peers waste at most 25 kB a second. With much
+ * less, it would keep drawing a backlog that it cannot store. */
+#define ROOM_DEBT_US_PER_BYTE 40
+
+/* That wait is at most this long, so that the next try comes within the minute for which the problem store-full lasts. With more, the
+ * problem would come and go. */
+#define ROOM_DEBT_MAX_US UINT64_C(45000000)
+
+/* The store counts as short of room for this long after its disk has failed, since the disk may take a small batch and refuse the next
+ * large one. With much less, repair would keep bringing entries that cannot be written. */
 #define ROOM_DISK_DOUBT_US UINT64_C(15000000)
 
 struct usage {

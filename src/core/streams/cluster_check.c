@@ -10,6 +10,8 @@
 #include "core/streams/conversations.h"
 #include "core/wire/stream.h"
 
+/* After a check of the other side's cluster, the join must connect within two round trips plus this time, or check again. With much more,
+ * another cluster could take the address meanwhile; with much less, jitter would repeat the check. */
 #define TRUST_SLACK_US 250000u
 
 bool cluster_check_is_family(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes name)

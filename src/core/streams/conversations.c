@@ -8,7 +8,9 @@
 #include "core/base/search.h"
 #include "core/turn/outbox.h"
 
-#define CROWDED_US 100000u /* a join waits this long before it tries again when too many streams are open */
+/* A join waits this long before it tries again when too many streams are open. A much shorter wait would only poll more often, and a much
+ * longer one would delay the join after a stream is free. */
+#define CROWDED_US 100000u
 
 void conversations_deinit(struct streams *s, struct hearsay_pool *pool, const struct hearsay_allocator *memory)
 {

@@ -10,7 +10,9 @@
 #include "core/streams/streams.h"
 #include "core/wire/frames.h"
 
-#define CONVERSATION_FAILOVER_US 10000000u /* the least time for opening a link through a hub, which may fail meanwhile */
+/* A connection through a hub gets at least this long to open, because the hub may fail meanwhile. With much less, streams and reliable
+ * messages would give up during a change of hub. */
+#define CONVERSATION_FAILOVER_US 10000000u
 
 struct hearsay_pool;
 

@@ -7,8 +7,13 @@
 #include "core/membership/incarnations.h"
 #include "core/streams/streams.h"
 
+/* After the leave message for its old entry, the node waits this long before it returns, as after any move. With much more, it would stay
+ * outside the cluster for longer. */
 #define RETURN_AFTER_US 1000000U
-#define GOODBYES_MAX 3 /* if the rival is real after all, it refutes each leave message, so we must give up */
+
+/* The node sends at most this many leave messages for its old entry. If the rival is real after all, it refutes each of them, so the node
+ * must give up. */
+#define GOODBYES_MAX 3
 
 static void leave_old_entry(struct streams *s, struct turn *turn)
 {

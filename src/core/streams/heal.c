@@ -9,7 +9,9 @@
 #include "core/streams/cluster_check.h"
 #include "core/streams/conversations.h"
 
-#define HEAL_PAUSE_TICKS 3 /* gossip intervals between the two exchanges: time for accusations to be refuted */
+/* The two exchanges of lists are this many gossip intervals apart, so that accused members can refute in between. With less, the second
+ * would still carry the accusations; with much more, healing would take longer. */
+#define HEAL_PAUSE_TICKS 3
 
 /* The first exchange is a join, because the other side may have forgotten us. The second is an ordinary state sync, which another cluster
  * would refuse if it had taken over the address meanwhile. But the target also refuses a sync whose list lacks it. So we join again if we

@@ -6,11 +6,22 @@
 
 #include "core/spread/conditions.h"
 
-#define JOINS_ENOUGH 32u /* so many joins within JOINS_WINDOW_US begin a mass join */
+/* This many joins through this node within this time begin a mass join. With a much lower rate, ordinary newcomers would stop probing for
+ * seconds; with a much higher one, the gossip of a mass start would overload the hosts. */
+#define JOINS_ENOUGH 32u
 #define JOINS_WINDOW_US 300000u
-#define JOINS_OVER_US 400000u          /* this long without a join ends it */
-#define JOINS_MEMBER_US UINT64_C(1200) /* added for each member */
-#define LULL_US 5000000u               /* the quiet period lasts this long after the seed's last answer */
+
+/* A mass join ends after this long without a join, plus a time for each member. With much less, newcomers would fetch a list that is still
+ * growing; with much more, they would wait longer for it. */
+#define JOINS_OVER_US 400000u
+#define JOINS_MEMBER_US UINT64_C(1200)
+
+/* A newcomer's quiet period lasts this long after the seed's last answer, so that the others can fetch the list too. With much less, it
+ * would probe members that are still busy and suspect them; with much more, it would detect failures late. */
+#define LULL_US 5000000u
+
+/* A mass join and its quiet period last at most this long. Without a limit, a steady flow of joins would keep newcomers from ever probing;
+ * with much less, a large start would outlast it. */
 #define LULL_MOST_US 20000000u
 
 void mass_join_on_request(struct mass_join *m, const struct turn *turn)

@@ -6,8 +6,16 @@
 
 #include "core/lifecycle/lifecycle.h"
 
-#define OBJECTION_REPEAT_US 2000000U  /* an objector that is asked again has so long to answer */
-#define OBJECTION_VERDICTS_US 500000U /* lie between the first and the last member's verdict */
+/* A peer that has objected to our name and is asked again has this long to answer. With much less, a slow peer's objection would lapse
+ * wrongly; with much more, one that has died would keep the node waiting. */
+#define OBJECTION_REPEAT_US 2000000U
+
+/* The members declare our old entry failed up to this far apart, so an objection counts this much longer than dead_reclaim_ms. With less,
+ * the name would seem free while some still hold it; with much more, Serf agents would delay a move. */
+#define OBJECTION_VERDICTS_US 500000U
+
+/* Objections count until the node has been a member for this long. With much less, hosts that have moved together could free each other's
+ * names while the cluster still ignores them; with much more, one outdated peer could hold up an accepted member. */
 #define OBJECTION_SETTLING_US 10000000U
 
 /* Returns MEMBERS_NONE if the objection has lapsed, or if no living member has its address. */

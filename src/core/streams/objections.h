@@ -12,6 +12,7 @@
 #include "core/lifecycle/phase.h"
 #include "core/membership/members.h"
 
+/* This many objecting peers are remembered and asked again. With only one, its death would free the name while the others still object. */
 #define OBJECTIONS_MAX 3
 
 struct objections {

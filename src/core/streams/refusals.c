@@ -6,7 +6,12 @@
 
 #include "core/turn/outbox.h"
 
+/* Refused traffic from one host is reported at most this often. With much less, one misconfigured host would flood the log; with much more,
+ * the log would not show that the fault lasts. */
 #define REFUSALS_PAUSE_US 60000000u
+
+/* Refusals of one host count as one series unless they are this far apart. With much less, an agent that keeps retrying with a wrong key
+ * would look like separate mistakes, and its problem would end too early. */
 #define REFUSALS_SERIES_GAP_US 100000000u
 
 static void extend_refusal_series(struct refusals *r, const struct hearsay_address *host, uint64_t now)

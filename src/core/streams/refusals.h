@@ -10,6 +10,8 @@
 #include "core/turn/turn.h"
 #include "core/wire/envelope.h"
 
+/* At most this many hosts are reported within REFUSALS_PAUSE_US. With many more, a scan or forged senders could flood the log; with far
+ * fewer, they would hide a misconfigured member. */
 #define REFUSALS_MAX 16
 
 struct refusals {

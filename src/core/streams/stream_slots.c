@@ -7,7 +7,9 @@
 #include "core/streams/answers.h"
 #include "core/streams/conversations.h"
 
-#define ASKS_US 1000000u /* a peer that connected this long ago has had time to send its request */
+/* A non-member that has been connected for this long has had time to send its request, and may lose its stream to a newcomer. With much
+ * less, slow joins would displace each other; with much more, silent connections would lock joins out. */
+#define ASKS_US 1000000u
 
 static bool is_from_non_member(const struct conversation *c)
 {

@@ -9,7 +9,9 @@
 
 #include "core/streams/streams.h"
 
-#define STREAM_SLOTS_BYTES_MAX (64u << 20) /* received on all streams together, and not yet handled */
+/* The most bytes that all streams together have received and not yet handled; beyond it the largest is closed. With much less, long member
+ * lists could not arrive; with much more, peers could fill our memory. */
+#define STREAM_SLOTS_BYTES_MAX (64u << 20)
 
 /* Can we accept a stream from this address? The function may end another conversation to make room. */
 bool stream_slots_have_room(struct streams *s, struct turn *turn, const struct hearsay_address *from);

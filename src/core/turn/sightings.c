@@ -6,8 +6,14 @@
 #include "core/turn/sightings.h"
 
 #define SIGHTING_SERIES(kind, word, series_s) series_s,
-#define SIGHTED_PAUSE_MS 2000 /* a shorter pause gets nobody declared failed */
-#define SIGHTED_PINGS_MAX 128 /* at this count the earlier pings are halved, so that recent ones weigh more */
+
+/* Only a pause of at least this length is recorded as a possible cause of a failure, since a shorter one gets nobody declared failed. With
+ * much more, pauses that did cause one would go unnamed. */
+#define SIGHTED_PAUSE_MS 2000
+
+/* At this count the earlier pings are halved, so that recent ones weigh more. With far fewer, the measured loss would be noisy; with many
+ * more, it would follow a change slowly. */
+#define SIGHTED_PINGS_MAX 128
 
 static void free_dossier(struct sightings *s, struct dossier *dossier)
 {

@@ -10,7 +10,9 @@
 #include "core/wire/message.h"
 
 #define TUNNEL_HELLO_BYTES (5 + 2 * HEARSAY_NAME_MAX)
-#define TUNNEL_MESSAGE_MAX (96u << 10) /* bounds what one message can make a node answer */
+
+/* The largest message in a tunnel. Each datagram in it may need an answer, so a much higher limit would let one message set off a flood. */
+#define TUNNEL_MESSAGE_MAX (96u << 10)
 
 struct tunnel_hello {
     struct hearsay_bytes from, to;

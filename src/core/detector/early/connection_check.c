@@ -12,7 +12,10 @@
 #include "core/detector/early/watch_ring.h"
 #include "core/detector/detector.h"
 
-#define TRIES_MAX 8 /* to find witnesses, since packets get lost and witnesses fail too */
+/* A check makes this many attempts to find witnesses, since packets get lost and witnesses fail too. With too few, a crash would often be
+ * left to the slower suspicion timer. */
+#define TRIES_MAX 8
+
 /* The limit for attempts that get no answer at all. The news of a death comes only once, so one lost packet should not end the check. While
  * several checks run, we repeat none. */
 #define SILENT_ATTEMPTS_MAX 3

@@ -15,7 +15,12 @@
 #include "core/membership/claims.h"
 #include "core/spread/links.h"
 
-#define CHECKS_MAX 64 /* at a time; the suspicion timers handle further members */
+/* This many checks may run at a time, which bounds the connections that a mass crash causes. Further members are left to the slower
+ * suspicion timers. */
+#define CHECKS_MAX 64
+
+/* When this node checks a member as a witness, this many others can wait for its result. Further ones get no answer, so a much lower limit
+ * would delay their verdicts. */
 #define CHECK_ASKERS_MAX 8
 
 /* The number of members that watch each member: the one that notices the crash, its witnesses, and one spare, since a watcher may have

@@ -8,13 +8,34 @@
 #include "core/detector/detector.h"
 #include "core/membership/recipient.h"
 
-#define SWEEP_LEAST_MEMBERS 4 /* among fewer, a suspicion waits for no confirmations */
-#define SWEEP_APART_PROBES 5  /* the least probe intervals between two sweeps; a suspicion is fresh for as long */
-#define SWEEP_FIRST_WINDOW 3  /* the first step pings so many members for each answer that it needs */
+/* A smaller cluster never sweeps, because its suspicions wait for no confirmations. With a higher limit, a small cluster that loses half of
+ * its members would confirm those failures late. */
+#define SWEEP_LEAST_MEMBERS 4
+
+/* Two sweeps are at least this many probe intervals apart, and a suspicion counts as fresh for as long. With much less, too few suspicions
+ * would be fresh together; with much more, a second mass failure would wait for its sweep. */
+#define SWEEP_APART_PROBES 5
+
+/* The first step pings this many members for each answer that it needs. With fewer, a sweep would more often need a second step; with more,
+ * it would ping many healthy members. */
+#define SWEEP_FIRST_WINDOW 3
+
+/* Up to this cluster size, a suspicion must last three probe intervals before it starts a sweep. An immediate sweep among so few would take
+ * away a slow member's time to refute. */
 #define SWEEP_FEW_MEMBERS 8
+
+/* Up to this cluster size, a needless sweep costs little. A larger cluster first lets its suspicions last two probe intervals, or a brief
+ * partition would cause a flood of accusations. */
 #define SWEEP_CHEAP_MEMBERS 100
-#define SWEEP_GROWTH 16 /* a later step pings this many times as many members as all steps before */
+
+/* A later step pings this many times as many members as all steps before. Slower growth would need more steps to cross a long run of failed
+ * members, and faster growth would ping far beyond it. */
+#define SWEEP_GROWTH 16
+
+/* One step pings at most this many members of a ring. A lower limit would need more steps to get past a lost site, and a higher one would
+ * allow larger bursts of pings. */
 #define SWEEP_WINDOW_MAX 1536
+
 #define SWEEP_DIALS 3 /* TCP pings for each ring and step; if more members are silent, UDP is hardly the cause */
 
 enum sweep_state { SWEEP_ASKED, SWEEP_ASKED_AGAIN, SWEEP_JUDGED, SWEEP_ANSWERED };

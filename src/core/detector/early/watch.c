@@ -10,14 +10,31 @@
 #include "core/detector/early/watch_ring.h"
 #include "core/detector/detector.h"
 
-#define ROUND_US 300000u /* from a change to the review: more changes may follow, and their gossip goes first */
-#define PROMPT_US 5000u  /* replaces ROUND_US while changes are rare, so that a newcomer is watched at once */
-#define PROMPT_ROUNDS 8u /* so many reviews in a row may be prompt */
-#define RETRY_US 20000u  /* before the second attempt, then four times as long each; the other side may not know us yet */
+/* After the membership changes, the node waits this long before it reviews whom it watches, because more changes may follow and their
+ * gossip goes first. A much longer wait would leave members unwatched. */
+#define ROUND_US 300000u
+
+/* While changes are rare, this short wait replaces ROUND_US, so that a newcomer is watched at once. Only so many reviews in a row may be
+ * prompt, or a series of joins would keep replacing the connections. */
+#define PROMPT_US 5000u
+#define PROMPT_ROUNDS 8u
+
+/* A member may decline our connection because it does not know us yet. We retry a few times, first after this pause and then four times as
+ * long each time. If these end too soon, a newcomer stays unwatched for AGAIN_US. */
+#define RETRY_US 20000u
 #define QUICK_ATTEMPTS 3
-#define AGAIN_US 30000000u /* after an attempt that failed */
-#define REACHED_AT_ONCE 8  /* a review dials so many members, to learn whether their ports can be reached */
-#define CALM_US 1500000u   /* reviews wait so long after a mass join, since that keeps changing our neighbours */
+
+/* The pause after a failed attempt to connect. A much shorter one would keep dialling a blocked port, and a much longer one would leave the
+ * member unwatched after its port has opened. */
+#define AGAIN_US 30000000u
+
+/* A review dials this many members to learn whether their ports can be reached, since only then does a later refusal count. Fewer would
+ * take more reviews, and more would open a burst of connections. */
+#define REACHED_AT_ONCE 8
+
+/* Reviews wait this long after a mass join, which keeps changing our neighbours. With much less, connections would be opened only to be
+ * replaced; with much more, early crashes would be noticed late. */
+#define CALM_US 1500000u
 
 static bool is_held(void *context, uint32_t slot)
 {

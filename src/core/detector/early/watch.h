@@ -12,7 +12,9 @@
 #include "core/membership/abilities.h"
 #include "core/detector/early/connection_check.h"
 
-#define WATCH_HELD_MAX 24 /* in both directions together */
+/* A node holds at most this many idle connections, in both directions together. RING_MOST places are reserved for those that it opens
+ * itself, so a much lower limit would turn away the members that want to watch it. */
+#define WATCH_HELD_MAX 24
 
 /* An idle connection. */
 struct held {

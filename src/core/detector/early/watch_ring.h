@@ -9,6 +9,8 @@
 
 #include "core/membership/members.h"
 
+/* A node looks at no more than this many neighbours on the ring, which caps its own idle connections and the witnesses of a check. With
+ * much fewer, a check could lack the witnesses that it needs. */
 #define RING_MOST 8
 
 /* Finds the first `most` successors of this member that live and can watch, nearest first. This node may be one of them. */

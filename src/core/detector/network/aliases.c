@@ -7,6 +7,8 @@
 
 #include "core/detector/detector.h"
 
+/* At most this many pings in a probe interval test whether an unknown address belongs to a member. With fewer, aliases would be learned
+ * more slowly; with many more, stray datagrams could cause a flood of pings. */
 #define ALIAS_PINGS_PER_ROUND 8
 
 struct hearsay_address aliases_resolve(const struct detector *d, const struct hearsay_address *from)

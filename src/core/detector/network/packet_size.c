@@ -9,9 +9,17 @@
 #include "core/detector/detector.h"
 #include "core/spread/packing.h"
 
-#define PAIRS 4       /* each round but the first sends this many large and small pings */
-#define TEST_ROUNDS 4 /* a path that loses a fifth of all packets loses so many large pings once in 500,000 tests */
+/* A test has up to TEST_ROUNDS rounds, and each but the first sends PAIRS large and small pings. A path with 20 % loss drops all the large
+ * ones once in 500,000 tests; with fewer, plain loss would pass for a size limit. */
+#define PAIRS 4
+#define TEST_ROUNDS 4
+
+/* A node that has lowered its packet size tries the full size again this often. Much more often would waste padded pings, and much less
+ * often would keep packets small long after the path is mended. */
 #define RETRY_US 60000000u
+
+/* A tested path is not tested again for up to this long. With much less, a busy node would send padded pings all the time; with much more,
+ * it would notice a new size limit late. */
 #define KNOWN_US 20000000u
 
 /* The sizes of UDP payloads that we try, largest first. The first fills an Ethernet frame over IPv6, so it also tests whether full TCP

@@ -10,6 +10,8 @@
 
 #include "core/membership/members.h"
 
+/* At most this many paths are tested within KNOWN_US. More would cost more padded pings, and fewer would take longer to find the one path
+ * that drops large packets. */
 #define PACKET_SIZE_KNOWN 8
 
 struct detector;

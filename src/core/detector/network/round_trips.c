@@ -8,10 +8,19 @@
 #include "core/membership/detection.h"
 #include "core/detector/detector.h"
 
+/* At most this many extra pings in a probe interval measure round trips again. With many more, they would add to the congestion that made
+ * acks late; with fewer, timeouts would adapt more slowly. */
 #define EXTRA_PINGS_PER_ROUND 8
+
+/* A queue counts as cleared once more than this many long round trips have halved. With fewer, a few quick acks would shorten the timeouts
+ * of distant members; with many more, timeouts would stay long after a congestion. */
 #define CLEARED_FALLS 4
+
 #define REMEASURE_ROUNDS 2 /* an extra ping in each round would double the idle traffic */
-#define HORIZON_ROUNDS 64  /* the farthest member is measured this often, since it may have come near */
+
+/* The farthest member is measured again after this many probe intervals, since it may have come near. Much more often would add idle
+ * traffic, and much less often would keep timeouts needlessly long. */
+#define HORIZON_ROUNDS 64
 
 static uint64_t with_margin(uint32_t round_trip_us)
 {

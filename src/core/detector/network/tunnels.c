@@ -11,9 +11,17 @@
 #include "core/wire/tunnel_message.h"
 #include "core/detector/detector.h"
 
-#define TUNNEL_QUEUE_BYTES 16384   /* so much may wait for the connection; further copies are dropped */
-#define TUNNEL_UNABLE_US 30000000u /* a member without tunnels is asked again after this */
-#define TUNNEL_YOUNG_US 200000u    /* a tunnel that ends sooner was refused, and is not opened again in this round */
+/* This much may wait for a tunnel's connection. Further datagrams get no copy in the tunnel, and leave only over UDP. A much smaller queue
+ * would lose the copies of a burst, and a much larger one would hold stale ones for a stalled tunnel. */
+#define TUNNEL_QUEUE_BYTES 16384
+
+/* A member that does not support tunnels is asked again after this long. Much sooner would waste connections on it, and much later would be
+ * slow to notice its upgrade. */
+#define TUNNEL_UNABLE_US 30000000u
+
+/* A tunnel that ends sooner than this was refused, and is not opened again in this probe interval. With much less, every datagram could
+ * dial a member that refuses. */
+#define TUNNEL_YOUNG_US 200000u
 
 /* ASKING: a TCP ping finds out whether the member accepts tunnels. RESTING: there is no connection, and the entry delays the next
  * attempt. */

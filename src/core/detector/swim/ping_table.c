@@ -11,9 +11,16 @@
 #include "core/streams/conversations.h"
 
 #define PINGS_LEAST 32
+
+/* The table grows to at most this many pings, which bounds its memory. With far fewer, a burst such as a sweep would overwrite pings whose
+ * acks are still to come. */
 #define PINGS_MOST 8192
-#define PINGS_KEPT_US 12000000u /* longer than any probe waits */
-#define PMAX_STREAM_PING 3      /* protocol version from which a peer takes pings over streams */
+
+/* A ping stays in the table at least this long, which is longer than any probe waits. With much less, a late ack would match no ping; with
+ * much more, the table would grow needlessly. */
+#define PINGS_KEPT_US 12000000u
+
+#define PMAX_STREAM_PING 3 /* protocol version from which a peer takes pings over streams */
 
 void ping_table_init(struct ping_table *table, uint64_t life)
 {

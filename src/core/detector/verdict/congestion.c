@@ -6,10 +6,24 @@
 
 #include "core/detector/detector.h"
 
-#define CONGESTED_MEMBERS 2 /* one slow member may just have paused */
+/* This many members must answer late before the node assumes congestion. One is not enough, since it may just have paused; a much higher
+ * number would miss a full link with few members behind it. */
+#define CONGESTED_MEMBERS 2
+
+/* Amid this many suspicions, one late ack shows congestion, since a full link may let too few through. With a much lower number, ordinary
+ * failures would pass for congestion and be detected later. */
 #define CONGESTED_SUSPECTS 8
+
+/* After a false alarm that comes with signs of congestion, the node holds back for this many probe intervals. With much less, its pings
+ * could refill the link before it has drained; with much more, real failures would be detected later. */
 #define CONGESTED_ROUNDS 20
-#define CONGESTED_ROUNDS_MAX 90 /* then the restraint pauses, so that it cannot hide a failure for ever */
+
+/* Further false alarms prolong the restraint to at most this many probe intervals. Without a limit, distant members and a flapping one
+ * would look like endless congestion and hide a real failure. */
+#define CONGESTED_ROUNDS_MAX 90
+
+/* Complaints of blocked TCP are ignored for this long after a congestion. A full link makes connections fail too, and the dials that test
+ * each complaint would keep it full. */
 #define CONGESTED_LATELY_US 60000000u
 
 static bool are_acks_late(const struct detector *d, const struct turn *turn)

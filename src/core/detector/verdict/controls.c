@@ -7,7 +7,12 @@
 #include "core/detector/detector.h"
 #include "core/lifecycle/rounds.h"
 
+/* A brief test of our own link pings only this many members, to save packets. With fewer, a single answer or loss would decide it; with
+ * many more, it would save nothing. */
 #define BRIEF_CONTROLS 3
+
+/* A node that seems cut off pings this many of its seeds and of the members that it met first, as the likeliest survivors. With fewer, it
+ * could miss them all and become unready; more would add pings to each round. */
 #define SURVIVOR_SEEDS 4
 #define SURVIVOR_OLDEST 64
 

@@ -6,10 +6,10 @@
  *  1. The suspicion times out, or another member reports the death.
  *  2. This node pings the suspect directly. That *final probe* carries the accusation, so that the suspect can refute it.
  *  3. It also pings a few other members, to test its own link (isolation.h).
- *  4. If the suspect answers, it stays alive. If only the others answer, it is declared dead. If they are silent too, the fault may be
- *     ours, so the node delays its verdict and probes again.
+ *  4. If the suspect answers, it stays alive. If it is silent and enough of the others answer, it is declared dead. Otherwise the fault
+ *     may be ours, so the node delays its verdict for a limited time, and probes again.
  *
- * verdict.c has the table of how many final probes a suspect must miss.
+ * Usually one missed final probe is enough. While a partition heals, a suspect must miss several (verdict.c).
  */
 #ifndef HEARSAY_DETECTOR_FINAL_PROBE_H
 #define HEARSAY_DETECTOR_FINAL_PROBE_H

@@ -4,9 +4,17 @@
  */
 #include "core/detector/verdict/own_link.h"
 
-#define RECOVERY_PERCENT 10 /* added to isolation_percent to end an isolation, so that it does not flap */
-#define BRIEF_PERCENT 60    /* a node that reaches only a tenth of the members passes one brief round in 36 */
-#define COMPANY_ROUNDS 4    /* an answer shows for so many rounds that somebody hears us */
+/* To end an isolation, this many percent more than isolation_percent must answer. With a much smaller margin the state would flap, and with
+ * a much larger one a node could stay isolated after its link is back. */
+#define RECOVERY_PERCENT 10
+
+/* This share of a brief round must answer. A node that reaches only a tenth of the members then passes one round in 36. A lower share would
+ * let it pass often, and a higher one would fail on a single lost ping. */
+#define BRIEF_PERCENT 60
+
+/* An answer shows for this many rounds that somebody hears us, which keeps an isolated node ready. With fewer, a lost ping would make it
+ * unready; with many more, it would stay ready long after it was cut off. */
+#define COMPANY_ROUNDS 4
 
 /* ---- rounds of controls ---- */
 

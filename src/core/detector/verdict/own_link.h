@@ -17,7 +17,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define OWN_LINK_FRESH_US 100000u /* a round of controls also speaks for the pings that follow within this time */
+/* A successful test of our own link also covers the pings that follow within this time. With much less, each ping would need its own test;
+ * with much more, a link that has just broken would still count as working. */
+#define OWN_LINK_FRESH_US 100000u
 
 enum own_link {
     OWN_LINK_WELL,     /* enough controls have answered, or none was needed */

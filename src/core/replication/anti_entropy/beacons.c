@@ -9,7 +9,9 @@
 #include "core/store/deletes/purge.h"
 #include "core/turn/outbox.h"
 
-#define ODD_ROOTS 2 /* an old root counts as different after so many mismatches in a row */
+/* A root of an earlier epoch must differ this many times in a row before a repair starts, since ours may only lack entries that came late.
+ * With one, those would cause needless repairs; with many, real differences would wait. */
+#define ODD_ROOTS 2
 
 /* ---- our root ---- */
 

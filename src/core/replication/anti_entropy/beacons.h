@@ -3,14 +3,17 @@
  * Anti-entropy begins here: nodes tell each other the roots of their Merkle trees, and repair their stores if the roots differ.
  *
  * Two busy stores are never equal, because some writes are always under way. So a write enters the tree only after it has had time to
- * reach everybody. The last second whose writes the tree contains is its *epoch*, and only roots of the same epoch are compared.
+ * reach everybody. The tree contains all writes up to a certain second, its *epoch*, and only roots of the same epoch are compared.
  *
  *  1. A node sends its root, its epoch and its number of entries with each gossip round, or with its pings while it has nothing to
  *     gossip. That message is a *beacon*.
- *  2. The receiver looks up its own root of that epoch. If it has not reached the epoch yet, it compares the two later.
- *  3. If the roots are equal, it records that the peer has all entries up to that epoch. It needs that to purge tombstones.
+ *  2. The receiver looks up its own root of that epoch. If it has not reached the epoch yet, it keeps the beacon, and later checks whether
+ *     the roots were equal.
+ *  3. If the roots are equal, it records that the peer has all entries up to that epoch. A tombstone may be purged only when the peers
+ *     have it.
  *  4. If they differ, it starts a repair (reconcile.h), which descends both trees to the entries that differ. core/compare/walk.h has an
- *     example of that descent. A node whose store is almost empty copies the peer's entries instead.
+ *     example of that descent. A root of an earlier epoch must differ twice in a row, and a node whose store is almost empty copies the
+ *     peer's entries instead.
  */
 #ifndef HEARSAY_REPLICATION_BEACONS_H
 #define HEARSAY_REPLICATION_BEACONS_H

@@ -5,8 +5,12 @@
  */
 #include "core/replication/anti_entropy/fill_source.h"
 
-#define NEAR_UNKNOWN_US 2000000U /* the wait for nearby members to report their number of keys */
-/* The wait for a fill from a nearby member that has enough keys. */
+/* An almost empty node waits this long for the members of its site to report their number of keys. With much less, it would copy the store
+ * from another site needlessly; with much more, a site's first store would start late. */
+#define NEAR_UNKNOWN_US 2000000U
+
+/* It waits this long for the copy to begin from a member of its site that has enough keys. With much less, a busy neighbour would cause a
+ * copy between sites; with much more, a stuck one would keep the node unready. */
 #define NEAR_PATIENCE_US 10000000U
 
 static bool is_near_member(const struct members *m, uint32_t slot, const void *sites)

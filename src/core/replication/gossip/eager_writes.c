@@ -9,12 +9,25 @@
 #include "core/replication/talk.h"
 #include "core/spread/rumors.h"
 
+/* At most this many random members get an eager copy of a write, including one spare. It only caps the number that follows from the
+ * cluster's size and the options. */
 #define EAGER_PEERS_MAX 64
+
+/* Eager copies may use this much of their rate at once, and a larger burst goes over streams. With much less, a few writes would open
+ * streams; with much more, a burst would leave as a flood of datagrams. */
 #define EAGER_BURST_US (BUCKET_BURST_US / 5)
+
 #define ENTRY_HEAD_BYTES 20
 #define PACKET_HEAD_BYTES 64
-#define SETTING_OUT_US 500000U /* in this time a feed connects, even to another continent */
-#define WRITE_QUEUE_KEPT 256   /* a larger queue is freed after use */
+
+/* A leave waits this long after the node's last burst, enough for a feed to connect even to another continent. With less, the goodbye could
+ * overtake the feed and the burst would be lost; with more, the leave would take longer. */
+#define SETTING_OUT_US 500000U
+
+/* A queue with room for more writes than this is freed after use. With much less, ordinary writes would keep allocating it anew; with much
+ * more, a past burst would keep its memory. */
+#define WRITE_QUEUE_KEPT 256
+
 /* Up to 0.5.0, a member ends no feed when its disk lags. It refuses entries once its queue is full, and then counts as incomplete. */
 #define OLDER_BURST_MOST (BATCHES_WAITING_MAX / 2)
 

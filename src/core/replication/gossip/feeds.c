@@ -6,17 +6,44 @@
 
 #include "core/replication/talk.h"
 
-#define FEED_TEND_US 100000U     /* how often open feeds look for their successors */
-#define FEED_STALLED_US 500000U  /* a feed that could not send for so long is in trouble … */
-#define FEED_TROUBLE_US 5000000U /* … and stays in trouble for this long */
+/* Open feeds check this often who their successors are. Much less often would keep a burst flowing to a member that has gone, and much more
+ * often would walk the rings needlessly. */
+#define FEED_TEND_US 100000U
+
+/* A feed that could not send for FEED_STALLED_US is in trouble, and for FEED_TROUBLE_US writes then leave in datagrams too. Noticing that
+ * later would keep writes waiting behind a stuck feed; a much longer trouble would keep sending them twice. */
+#define FEED_STALLED_US 500000U
+#define FEED_TROUBLE_US 5000000U
+
+/* A feed that was closed connects again after this long. A receiver closes it when its disk lags, so much sooner would give that disk no
+ * rest; much later would leave more writes to repair. */
 #define FEED_RETRY_US 1000000U
+
+/* Feeds close after this long without a burst. With much less, each short gap in an import would cost new connections; with much more,
+ * unused streams would stay open. */
 #define FEED_IDLE_US 2000000U
+
+/* A feed that has only offered values stays connected for this long, because a member that cannot dial us asks for them on it. With much
+ * less, it would close before the questions arrive over a slow link. */
 #define FEED_LINGER_US 20000000U
-#define FEED_FEW_STREAMS 8    /* a lower streams_max leaves no room for fetches beside the feeds */
-#define FEED_STALE_MS 10000   /* repair sees a write of this age, and sends it only where it is missing */
-#define FEED_FRAMES_AT_ONCE 8 /* then probes and other work get their turn */
-#define FEED_FETCH_AHEAD 4    /* writes whose buckets are on their way from memory */
-#define FEED_GROUP_MAX 32     /* the rings hardly ever agree on a larger group by chance */
+
+/* With a streams_max below this, feeds carry values of medium size whole instead of offering them. Fetches and lingering feeds would
+ * otherwise take all streams, and delay large values by many seconds. */
+#define FEED_FEW_STREAMS 8
+
+/* A feed skips a write of this age, because repair sees it by then and sends it only where it is missing. With much less, a slow feed would
+ * leave most of a burst to repair; with much more, both would send it. */
+#define FEED_STALE_MS 10000
+
+/* After this many frames, probes and other work get their turn. With many more, a burst would delay them. */
+#define FEED_FRAMES_AT_ONCE 8
+
+/* The index is prefetched for the write this many places ahead. Without that lead, each lookup would wait for memory. */
+#define FEED_FETCH_AHEAD 4
+
+/* The node looks this far along both rings for a group that only its successor feeds. The rings hardly ever agree on a larger group by
+ * chance; with a much lower limit, a burst could stall behind one silent member. */
+#define FEED_GROUP_MAX 32
 
 void feeds_init(struct feeds *f, struct exchange *exchange, struct write_queue *queue)
 {

@@ -10,9 +10,15 @@
 #include "core/replication/exchange.h"
 #include "core/replication/gossip/write_queue.h"
 
-#define FEEDS 3                     /* one for each of the two rings, and one past a successor that is the only way to others */
-#define FEED_VALUE_SMALL (4U << 10) /* up to this size, a second copy costs less than a fetch */
-#define FEED_VALUE_MAX (16U << 10)  /* a larger value is always offered, so that it travels only once */
+#define FEEDS 3 /* one for each of the two rings, and one past a successor that is the only way to others */
+
+/* Feeds carry values up to this size whole, because a second copy costs less than a fetch. With a much higher limit, every member would
+ * receive large values several times. */
+#define FEED_VALUE_SMALL (4U << 10)
+
+/* A larger value is always only offered, so that it travels once. With a much lower limit, even a writer's first copy of a modest value
+ * would need a fetch, which fails if the writer has left. */
+#define FEED_VALUE_MAX (16U << 10)
 
 struct feed {
     uint32_t peer;     /* or PEERS_NONE */

@@ -8,7 +8,9 @@
 
 #include "core/base/memory.h"
 
-#define WRITE_QUEUE_MOST 65536 /* a power of two; beyond it the oldest write is left to repair */
+/* The most queued writes, a power of two. Beyond it the oldest is left to repair, so a much smaller queue would make an import wait for
+ * that; a larger one would hold more memory behind a slow feed. */
+#define WRITE_QUEUE_MOST 65536
 
 struct queued_write {
     uint64_t id;

@@ -11,7 +11,9 @@
 
 #include <hearsay/hearsay.h>
 
-#define EVENT_RING_SLOT_MAX 1024 /* events of one Lamport time; an honest cluster has a handful */
+/* The most events with one Lamport time; an honest cluster has a handful. Further ones are dropped, so a much lower limit could lose
+ * simultaneous events, while a much higher one would let a faulty sender fill the memory. */
+#define EVENT_RING_SLOT_MAX 1024
 
 enum remembered_state {
     REMEMBERED_UNNUMBERED, /* the host has had it without a number */

@@ -17,7 +17,8 @@
 
 #include "core/turn/turn.h"
 
-#define EVENT_START_AGE_MAX_MS 3456000000U /* 40 days */
+/* A node's time as a member is capped at 40 days, so that it fits into 32 bits of milliseconds. */
+#define EVENT_START_AGE_MAX_MS 3456000000U
 
 enum event_start_state { EVENT_START_ALONE, EVENT_START_NEWCOMER, EVENT_START_JOURNAL, EVENT_START_SNAPSHOT };
 

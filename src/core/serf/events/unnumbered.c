@@ -7,8 +7,13 @@
 #include "core/membership/recipient.h"
 #include "core/spread/rumors.h"
 
-#define WANTED_PACKETS 8 /* in answer to one input; later offers bring the rest */
-#define OFFERS_LEAST 12  /* offers are cheap, and a member whose three predecessors have crashed depends on them */
+/* One request is answered with at most this many packets, and later offers bring the rest. With many more, one small request could set off
+ * a flood. */
+#define WANTED_PACKETS 8
+
+/* An event is offered at least this many times. Offers are cheap, and a member whose three predecessors have crashed depends on them, so
+ * with fewer it would sometimes be left out. */
+#define OFFERS_LEAST 12
 
 static bool only_offers(const struct turn *turn)
 {

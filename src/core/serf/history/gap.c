@@ -5,12 +5,19 @@
  */
 #include "core/serf/history/gap.h"
 
+/* A member's word that it lacks a message counts for this long; after a longer search, all are asked once more. With much more, an event
+ * could be reported as missed although a member has got it meanwhile. */
 #define ANSWER_FRESH_US 5000000u
+
+/* The members get this long to answer that last request. With much less, the node would give up before the answers arrive; with much more,
+ * the sender's later events would wait longer. */
 #define LAST_CALL_US 1000000u
 
 uint64_t gap_patience_us(enum gap_sender sender, enum gap_members members, bool can_wait)
 {
-    /* The times are in seconds. A message may be in flight for 3 s, and members that have just restarted need 10 s to find the sender. */
+    /* The times are in seconds. A message may be in flight for 3 s, and members that have just restarted need 10 s to find the sender.
+     * If nobody has answered, this node may be cut off, so it waits ten minutes. Silent members get much less, because the sender's later
+     * events are held back meanwhile. */
     static const uint16_t patience_s[][GAP_ALL_DROPPED + 1] = {
         /* none answered, some silent, all lack, all dropped */
         [GAP_SENDER_LACKS] = {600, 30, 3, 0},

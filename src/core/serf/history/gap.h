@@ -10,6 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* A search asks up to this many members before it gives up a message; it is a multiple of 64. With far fewer, it would often miss the only
+ * member that has it; with many more, each loss would take longer to report. */
 #define GAP_SAMPLE 128
 
 /* The search starts anew whenever the sender's next number advances. */

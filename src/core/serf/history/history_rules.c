@@ -8,9 +8,21 @@
 
 #define MINUTE_US INT64_C(60000000)
 #define HOUR_US (60 * MINUTE_US)
-#define FORMER_WAIT_US 900000000u /* longer than any search */
+
+/* The events of a restarted sender wait at most this long for those of its former process, which ends a cycle of such waits. It must be
+ * longer than any search, or events would be delivered out of order. */
+#define FORMER_WAIT_US 900000000u
+
+/* Up to this many senders are remembered without a time limit. With far fewer, the node would forget quiet senders and could not tell what
+ * it has missed of them; with many more, short-lived senders would pile up. */
 #define SENDERS_FEW 1024
+
+/* If the loss of a message costs little or is all but certain, the search ends once this many members lack it. With fewer, it would more
+ * often miss a holder; with many more, it would spend requests for little gain. */
 #define ANSWERS_FEW 10
+
+/* This many answers are enough for a query or an intent that some member has already dropped, since the others drop it at about the same
+ * time. */
 #define ANSWERS_FOR_DROPPED_NOTICE 2
 
 const struct history_traits *history_rules_traits(enum history_kind kind)

@@ -17,7 +17,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define HISTORY_SENDERS_MAX 65536 /* above it the oldest are forgotten */
+/* Above this many senders the oldest are forgotten, so that many short-lived processes cannot fill the memory. With far fewer, a node could
+ * no longer catch up on the events of senders that still matter. */
+#define HISTORY_SENDERS_MAX 65536
 
 enum history_kind {
     HISTORY_EVENTS,  /* user events */

@@ -15,11 +15,27 @@
 #include "core/wire/serf_inner.h"
 
 #define ANSWER_ROOM 1024 /* beside the payload: names, addresses, keys of maps */
+
+/* An answer goes through at most this many relays, whatever the query asks for. With many more, one query could multiply the traffic of
+ * every member. */
 #define RELAYS_MAX 8
-#define RELAYED_UNTIL 20 /* datagrams for one input; later answers go without relays */
-#define TAKEN_UNTIL 48   /* later queries count as not heard, so gossip brings them again. 1,400 bytes hold 13 of Serf's */
+
+/* Once one input has caused this many datagrams, further answers go without relays. With a much higher limit, a datagram full of queries
+ * could set off a flood. */
+#define RELAYED_UNTIL 20
+
+/* After this many datagrams, further queries of the same input count as not heard, so gossip brings them again. 1,400 bytes hold 13 of
+ * Serf's queries, so a much lower limit would delay honest ones; a much higher one would allow a flood. */
+#define TAKEN_UNTIL 48
+
+/* The most queries that are kept for answering; a further one displaces one of the busiest asker. With far fewer, slow handlers would lose
+ * their queries, and more would let askers hold more memory. */
 #define KEPT_MAX 1024
+
 #define ASKER_BUCKETS 1024
+
+/* A query is kept for at most this long, whatever timeout it names, so that it cannot hold its place for ever. With much less, a query with
+ * a long timeout could not be answered late. */
 #define KEPT_MAX_US UINT64_C(86400000000)
 
 /* Somebody else's, which the host may answer. */

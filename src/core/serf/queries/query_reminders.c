@@ -16,14 +16,36 @@
 #include "core/serf/history/history.h"
 #include "core/wire/serf_inner.h"
 
-#define ROUNDS_MAX 8           /* the timeout has so many parts, and all but the last end with reminders */
-#define ROUND_LEAST_US 300000u /* before that, a reply may simply be on its way */
-#define FEW_SILENT 8           /* if more are silent than this and those that have answered, they probably have no answer */
-#define FLOOD_REPLIES 128      /* half of what fits into a stock kernel's buffer */
-#define FLOOD_LOSS_SHARE 8     /* an overflow loses more than one in so many */
-#define REMINDERS_PER_S 50     /* and one more for each member */
-#define REMINDER_BURST 256     /* at once, so that most replies fit into the socket */
-#define REMINDER_STEP 64       /* a round that has used up the budget goes on when there is enough for so many */
+/* A query's timeout is divided into at most this many parts, and all but the last end with reminders. With fewer, lost replies would more
+ * often stay lost; with more, silent members would be reminded needlessly often. */
+#define ROUNDS_MAX 8
+
+/* Rounds of reminders are at least this far apart. With much less, reminders would go to members whose replies are simply on their way;
+ * with much more, a short query would get none. */
+#define ROUND_LEAST_US 300000u
+
+/* If the silent members outnumber those that have answered by more than this, they probably have no answer, and are not reminded of it.
+ * With a much higher limit, a query that few handle would cause reminders to all others. */
+#define FEW_SILENT 8
+
+/* More replies than this in one round may have overflowed our socket; it is half of what a stock kernel's buffer holds. With a much higher
+ * threshold, answers that were lost there would not be requested again. */
+#define FLOOD_REPLIES 128
+
+/* A flood of acknowledgements with hardly any answers counts as an overflow only if more than one in this many is lost. With a much larger
+ * number, ordinary loss would make the asker remind every member. */
+#define FLOOD_LOSS_SHARE 8
+
+/* A node sends this many reminders a second, and one more for each member. With far fewer, lost replies would not be recovered before the
+ * timeout; with many more, steady queries under loss would flood the cluster. */
+#define REMINDERS_PER_S 50
+
+/* The most reminders at once, so that most of the replies fit into our socket. Many more would lose the replies a second time. */
+#define REMINDER_BURST 256
+
+/* A round that has used up its budget goes on when there is enough for this many reminders. Much smaller steps would wake the node more
+ * often, and much larger ones would bring the replies in bursts. */
+#define REMINDER_STEP 64
 
 /* A vote on a name needs only a majority, so it has a single round. */
 static uint32_t count_rounds(const struct turn *turn, enum query_kind kind, uint64_t timeout_us)

@@ -5,6 +5,8 @@
  */
 #include "core/store/clock/dated_ahead.h"
 
+/* One step of the scan looks at this many entries. With many more, it would delay probes and other work; with far fewer, the count for a
+ * large store would come late. */
 #define DATED_AHEAD_AT_ONCE 32768
 
 static void count_for_writer(struct dated_ahead *d, const struct entry *entry)

@@ -8,6 +8,7 @@
 
 #include "core/store/store.h"
 
+/* Values that are dated ahead are counted for this many writers. Those of further writers are not reported. */
 #define DATED_AHEAD_WRITERS 4
 
 struct dated_ahead {
