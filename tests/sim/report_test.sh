@@ -65,6 +65,12 @@ has page '<p>5 of 6 failures went undetected'
 run "$outages" --format json
 has text '"deaths":\[\{"node":"n1"[^{]*\],"undetected_failures":5,'
 
+# A node that hangs and is then killed was detected. The verdict of one isolated node does not hide a failure, though.
+run '{"at": 1, "fault": "freeze", "nodes": "2-2"}, {"at": 30, "fault": "crash", "nodes": "2-2"}'
+lacks text 'undetected'
+run '{"at": 1, "fault": "isolate", "nodes": "1-1"}, {"at": 90, "fault": "switch_off", "nodes": "2-2", "for": 0.3}' --duration 100
+has text '^1 of 1 failures went undetected'
+
 # A node that was down, or that hears the same again after a restart, does not count in place of one that never hears it.
 for news in write event; do
     run '{"at": 1, "fault": "isolate", "nodes": "2-2"}, {"at": 1, "fault": "crash", "nodes": "1-1", "for": 5},
