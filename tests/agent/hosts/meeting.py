@@ -56,8 +56,10 @@ def discovery_repeats_lost_questions_until_it_has_joined(lab):
 
 
 def hosts_that_boot_before_their_switch_meet(lab):
-    """One has no default route."""
+    """One has no default route, and runs a container."""
     a, b = in_lan(lab, 1), Machine(lab, "n2", "eth0 lan 192.168.1.2/24")
+    b.shell("ip link add docker0 up type bridge; ip address add 172.17.0.1/16 dev docker0;"
+            "ip link add veth0 up master docker0 type veth peer veth1; ip link set veth1 up")
     a.drop("udp sport 5353")  # so only the questions of the other can succeed
     for machine in (a, b):
         machine.shell("echo 1 >/proc/sys/net/ipv6/conf/eth0/disable_ipv6")
