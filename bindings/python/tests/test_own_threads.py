@@ -93,7 +93,10 @@ class Finalizers(OwnThreadTest):
             while node.wait(1) is not None:
                 pass
 
-        for run in self.on_reader, lambda function: node.call(lambda _: function()):
+        def on_node_thread(function: Callable[[], object]) -> object:
+            return node.call(lambda _: function())
+
+        for run in self.on_reader, on_node_thread:
             self.assertIsNone(run(drain))
             self.assertIsNone(run(lambda: self.assertRaisesRegex(TimeoutError, WHY, watch.wait, 1)))
 
