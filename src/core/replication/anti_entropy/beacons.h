@@ -5,15 +5,14 @@
  * Two busy stores are never equal, because some writes are always under way. So a write enters the tree only after it has had time to
  * reach everybody. The tree contains all writes up to a certain second, its *epoch*, and only roots of the same epoch are compared.
  *
- *  1. A node sends its root, its epoch and its number of entries with each gossip round, or with its pings while it has nothing to
- *     gossip. That message is a *beacon*.
- *  2. The receiver looks up its own root of that epoch. If it has not reached the epoch yet, it keeps the beacon, and later checks whether
- *     the roots were equal.
- *  3. If the roots are equal, it records that the peer has all entries up to that epoch. A tombstone may be purged only when the peers
- *     have it.
+ *  1. A node sends 64 bits of its root, its epoch and its number of entries with each gossip round, or with its pings while it has nothing
+ *     to gossip. That message is a *beacon*.
+ *  2. The receiver looks up its own root of that epoch. If it has not reached the epoch yet, it keeps the beacon and compares later, but
+ *     leaves any repair to the next beacon.
+ *  3. If the roots are equal, it records that the peer has all entries up to that epoch. That tells it when all peers know of a delete, so
+ *     that it may purge the tombstone.
  *  4. If they differ, it starts a repair (reconcile.h), which descends both trees to the entries that differ. core/compare/walk.h has an
- *     example of that descent. A root of an earlier epoch must differ twice in a row, and a node whose store is almost empty copies the
- *     peer's entries instead.
+ *     example of that descent. An almost empty node copies the peer's entries instead, since nearly all of them differ.
  */
 #ifndef HEARSAY_REPLICATION_BEACONS_H
 #define HEARSAY_REPLICATION_BEACONS_H
