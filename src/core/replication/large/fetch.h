@@ -3,13 +3,12 @@
  * What is larger than a packet: announced by an eight-byte number, fetched over a stream from one that has it, and announced further (as
  * Bitcoin's inv and getdata do). Large values of the store are known by the place of their key, large events by a keyed hash of their bytes
  * (large_events.h); every hearsay node fetches, with or without a store. Who is busy, slow or does not have it after all is passed over for
- * another holder; nobody uploads one large thing to more than two at once. Holders are members, known by their slots.
+ * another holder; nobody uploads one large thing to more than two or three at once. Holders are members, known by their slots.
  */
 #ifndef HEARSAY_REPLICATION_FETCH_H
 #define HEARSAY_REPLICATION_FETCH_H
 
 #include "core/replication/exchange.h"
-#include "core/replication/large/upload_times.h"
 #include "core/replication/large/wants.h"
 #include "core/wire/serf_message.h"
 
@@ -45,11 +44,10 @@ struct fetch {
         uint64_t until;                    /* the feed is expected to bring later values of that writer until then */
     } fed[2];
     struct {
-        uint64_t id, began_at;
+        uint64_t id;
         uint32_t stream;
         bool is_own_news; /* a write or an event of this node that no other may have yet */
     } uploads[FETCH_UPLOADS];
-    struct upload_times times;
     struct { /* the newest large value or event of this node */
         uint64_t id;
         uint64_t until; /* the first question for it is expected until then; 0 = it has come */
