@@ -2,9 +2,9 @@
  *
  * Finds where two Merkle trees differ, without sending the rows that are equal. The shared store and the replicated sets both use it.
  *
- * A row is what the store calls an entry. Each row has a position, such as the hash of its key. In this file a node is a node of the tree,
- * not a member. It covers the positions with one prefix, and its 16 children extend that prefix by one hexadecimal digit. A node's digest
- * is the sum of the hashes of its rows. The two sides take turns:
+ * A row is one item of the data, such as an entry of the store. Each row has a position, such as the hash of its key. In this file a node
+ * is a node of the tree, not a member. It covers the positions with one prefix, and its 16 children extend that prefix by one hexadecimal
+ * digit. A node's digest is the sum of the hashes of its rows. The two sides take turns:
  *
  *  1. One side describes a node that differs (walk_describe). For a large node it sends the digests of the 16 children. For a node with
  *     few rows it sends a short fingerprint (a *print*) of each row.

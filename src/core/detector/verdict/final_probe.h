@@ -6,8 +6,8 @@
  *  1. The suspicion times out, or another member reports the death.
  *  2. This node pings the suspect directly. That *final probe* carries the accusation, so that the suspect can refute it.
  *  3. It also pings a few other members, to test its own link (isolation.h).
- *  4. If the suspect answers, it stays alive. If it is silent and the others show that our link works, it is declared dead. Otherwise the
- *     fault may be ours, so the node delays its verdict for a limited time, and probes again.
+ *  4. If the suspect answers, it stays alive. If it is silent and the other members answer, it is declared dead. Otherwise the fault may
+ *     be ours, so the node delays its verdict for a limited time, and probes again.
  *
  * Usually one missed final probe is enough. While a partition heals, so many probes are under way that some get lost, so a suspect must
  * then miss several (verdict.c).

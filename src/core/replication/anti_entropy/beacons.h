@@ -7,8 +7,8 @@
  *
  *  1. A node sends 64 bits of its root, its epoch and its number of entries with each gossip round, or with its pings while it has nothing
  *     to gossip. That message is a *beacon*.
- *  2. The receiver looks up its own root of that epoch. If it has not reached the epoch yet, it keeps the beacon and compares later, but
- *     leaves any repair to the next beacon.
+ *  2. The receiver looks up its own root of that epoch. If it has not reached the epoch yet, it compares once it gets there. A difference
+ *     that is found so late starts no repair; the next beacon does.
  *  3. If the roots are equal, it records that the peer has all entries up to that epoch. That tells it when all peers know of a delete, so
  *     that it may purge the tombstone.
  *  4. If they differ, it starts a repair (reconcile.h), which descends both trees to the entries that differ. core/compare/walk.h has an
