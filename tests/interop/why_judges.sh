@@ -58,6 +58,8 @@ for name in h5 h6 h7 h8; do
     within "h4 sees $name" sees 4 $name alive
     within "h2 sees $name" sees 2 $name alive
 done
+# An agent whose probes have never been answered is told to check for NAT instead. An answer leaves a coordinate.
+within "h4 has probed h2" "$HEARSAY" rtt -rpc-addr="$net.4:7373" h2
 drop ip daddr "$net.4" th dport 7946 # TCP too, or a tunnel would bring it answers
 drop ip daddr "$net.4" tcp sport 7946
 unwell() {
