@@ -3,7 +3,7 @@
  * What is larger than a packet: announced by an eight-byte number, fetched over a stream from one that has it, and announced further (as
  * Bitcoin's inv and getdata do). Large values of the store are known by the place of their key, large events by a keyed hash of their bytes
  * (large_events.h); every hearsay node fetches, with or without a store. Who is busy, slow or does not have it after all is passed over for
- * another holder; nobody uploads one large thing to more than two or three at once, unless it is small. Holders are members, known by their slots.
+ * another holder; uploads_allowed in fetch.c limits how many get one thing at once. Holders are members, known by their slots.
  */
 #ifndef HEARSAY_REPLICATION_FETCH_H
 #define HEARSAY_REPLICATION_FETCH_H
