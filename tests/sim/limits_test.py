@@ -58,6 +58,23 @@ def the_same_settings_run_if_they_are_brief(stage: Stage) -> None:
     assert cluster(stage, {"duration": 1e6, "faults": [slow]}, "--nodes", "2", "--duration", "1").returncode == 0
 
 
+def the_same_settings_run_if_a_later_fault_ends_them(stage: Stage) -> None:
+    def exit_code(fault: Json, later: Json) -> int:
+        faults = [{"at": 1, "nodes": "2-4", **fault}, {"at": 1.01, "nodes": "2-4", **later}]
+        return cluster(stage, {"nodes": 6, "duration": 20000, "faults": faults}).returncode
+
+    slow = {"fault": "slow", **MICROSECONDS}
+    for kind in "crash", "switch_off", "leave":
+        assert exit_code(slow, {"fault": kind, "nodes": "1-5"}) == 0, kind
+    for kind in "slow", "flap":
+        assert exit_code({"fault": kind, **MICROSECONDS}, {"fault": kind, "run": 99, "slice": 100}) == 0, kind
+    assert exit_code({"fault": "link", "burst": 1e-6, "burst_every": 1e-6}, {"fault": "link"}) == 0
+
+    for later in {"for": 1}, {"nodes": "3-5"}, {"nodes": "1-3"}, {"at": 19000}:
+        assert exit_code(slow, {"fault": "crash", **later}) == 2, later
+    assert exit_code({"fault": "flap", **MICROSECONDS}, {"fault": "crash"}) == 2
+
+
 def many_writes_do_not_slow_the_report_down(stage: Stage) -> None:
     done = cluster(stage, {"nodes": 2, "duration": 3, "faults": [{"fault": "write", "rate": 1e5, "bytes": 1, "for": 2}]})
     assert done.returncode == 0, done
@@ -79,4 +96,4 @@ def it_says_when_memory_runs_out(stage: Stage) -> None:
 
 
 play([bequeath_needs_a_mesh, settings_that_would_run_for_hours_are_refused, the_same_settings_run_if_they_are_brief,
-      many_writes_do_not_slow_the_report_down, it_says_when_memory_runs_out])
+      the_same_settings_run_if_a_later_fault_ends_them, many_writes_do_not_slow_the_report_down, it_says_when_memory_runs_out])

@@ -79,9 +79,38 @@ static struct cost beginning_cost(const struct fault *fault, double nodes, doubl
     return (struct cost){seconds, times > 1 ? "raise its \"every\"" : "give it fewer \"nodes\""};
 }
 
-static struct cost cost_of(const struct fault *fault, const struct run *run)
+static bool includes(const struct crowd *whole, const struct crowd *part, const struct run *run)
 {
-    double at_s = (double)fault->at_us / 1e6, left_s = run->seconds - at_s;
+    bool are_ranges = whole->first > 0 && part->first > 0;
+    return size_of(whole, run) >= run->nodes ||
+           (are_ranges && whole->first <= part->first && whole->first + size_of(whole, run) >= part->first + size_of(part, run));
+}
+
+/* A link, slow or flap fault replaces an earlier one of its kind, and a process that has stopped gets no slices. */
+static bool replaces(enum fault_kind later, enum fault_kind earlier)
+{
+    if (later == FAULT_CRASH || later == FAULT_SWITCH_OFF || later == FAULT_LEAVE) {
+        return earlier == FAULT_SLOW;
+    }
+    return later == earlier && (later == FAULT_LINK || later == FAULT_SLOW || later == FAULT_FLAP);
+}
+
+/* The second at which the run ends, or at which a later fault takes all nodes of this one for good. */
+static double end_of(const struct fault *fault, const struct scenario *scenario, const struct run *run)
+{
+    double end_s = run->seconds;
+    for (const struct fault *later = scenario->faults; later < scenario->faults + scenario->fault_count; later++) {
+        bool is_for_good = later->at_us > fault->at_us && later->for_us == 0 && fault->every_us == 0;
+        if (is_for_good && replaces(later->kind, fault->kind) && includes(&later->who, &fault->who, run)) {
+            end_s = fmin(end_s, (double)later->at_us / 1e6);
+        }
+    }
+    return end_s;
+}
+
+static struct cost cost_of(const struct fault *fault, double end_s, const struct run *run)
+{
+    double at_s = (double)fault->at_us / 1e6, left_s = end_s - at_s;
     if (left_s <= 0) {
         return (struct cost){0, NULL};
     }
@@ -116,10 +145,11 @@ bool scenario_cost_is_bearable(const struct scenario *scenario, uint32_t nodes, 
     }
 
     for (size_t i = 0; i < scenario->fault_count; i++) {
-        struct cost cost = cost_of(&scenario->faults[i], &run);
+        const struct fault *fault = &scenario->faults[i];
+        struct cost cost = cost_of(fault, end_of(fault, scenario, &run), &run);
         if (cost.seconds > BEARABLE_S) {
             char subject[48];
-            (void)snprintf(subject, sizeof subject, "fault %zu (%s)", i + 1, fault_names[scenario->faults[i].kind].name);
+            (void)snprintf(subject, sizeof subject, "fault %zu (%s)", i + 1, fault_names[fault->kind].name);
             return refuse(subject, cost, error, size);
         }
     }
