@@ -81,6 +81,25 @@ static void free_the_disk(struct story *c)
     expect_entries_within(c, seconds(20), n3, store_of(c, n1).entries);
 }
 
+/* The purge of a tombstone writes a deletion marker. If that counted as a missing entry, only a peer could end the wait. */
+STORY(a_lone_node_is_ready_again_after_its_disk_was_full_during_a_purge)
+{
+    start_with(c, 1, with_disk);
+    host_of(c, n1)->is_disk_sound = true;
+    put_keys(c, n1, 0, 2, 100, ms(1));
+    advance(c, seconds(3 * 86400)); /* until then, a lone node purges nothing */
+    delete_key(c, n1, 0);
+    advance(c, seconds(5));
+
+    host_of(c, n1)->is_disk_full = true;
+    advance(c, seconds(300));
+    expect(c, store_of(c, n1).tombstones == 0 && store_of(c, n1).is_disk_failing, "the disk has failed during the purge");
+
+    host_of(c, n1)->is_disk_full = false;
+    advance(c, seconds(60));
+    expect(c, is_ready(c, n1) && !store_of(c, n1).is_disk_failing, "n1 is ready");
+}
+
 STORY(a_full_disk_is_not_sent_a_small_backlog_again_and_again)
 {
     return_to_backlog(c, with_disk_on_n3, 2 * MB, 200);
