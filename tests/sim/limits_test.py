@@ -66,6 +66,9 @@ def the_same_settings_run_if_a_later_fault_ends_them(stage: Stage) -> None:
     slow = {"fault": "slow", **MICROSECONDS}
     for kind in "crash", "switch_off", "leave":
         assert exit_code(slow, {"fault": kind, "nodes": "1-5"}) == 0, kind
+    assert exit_code(slow, {"fault": "crash", "at": 1}) == 0
+    assert exit_code({**slow, "for": 5, "every": 6}, {"fault": "crash"}) == 0
+    assert exit_code({"fault": "write", "rate": 100, "bytes": 1e6}, {"fault": "crash"}) == 0
     for kind in "slow", "flap":
         assert exit_code({"fault": kind, **MICROSECONDS}, {"fault": kind, "run": 99, "slice": 100}) == 0, kind
     assert exit_code({"fault": "link", "burst": 1e-6, "burst_every": 1e-6}, {"fault": "link"}) == 0

@@ -86,23 +86,26 @@ static bool includes(const struct crowd *whole, const struct crowd *part, const 
            (are_ranges && whole->first <= part->first && whole->first + size_of(whole, run) >= part->first + size_of(part, run));
 }
 
-/* A link, slow or flap fault replaces an earlier one of its kind, and a process that has stopped gets no slices. */
-static bool replaces(enum fault_kind later, enum fault_kind earlier)
+/* A process that has stopped gets no slices and writes nothing. A link, slow or flap fault replaces an earlier one of its kind, unless that
+ * one comes again. */
+static bool replaces(const struct fault *other, const struct fault *fault)
 {
-    if (later == FAULT_CRASH || later == FAULT_SWITCH_OFF || later == FAULT_LEAVE) {
-        return earlier == FAULT_SLOW;
+    if (other->kind == FAULT_CRASH || other->kind == FAULT_SWITCH_OFF || other->kind == FAULT_LEAVE) {
+        return fault->kind == FAULT_SLOW || fault->kind == FAULT_WRITE;
     }
-    return later == earlier && (later == FAULT_LINK || later == FAULT_SLOW || later == FAULT_FLAP);
+
+    bool can_be_replaced = fault->kind == FAULT_LINK || fault->kind == FAULT_SLOW || fault->kind == FAULT_FLAP;
+    return can_be_replaced && other->kind == fault->kind && other->at_us > fault->at_us && fault->every_us == 0;
 }
 
-/* The second at which the run ends, or at which a later fault takes all nodes of this one for good. */
+/* The second at which the run ends, or at which another fault takes all nodes of this one for good. In doubt it answers too early, since a
+ * slow run does less harm than a needless refusal. */
 static double end_of(const struct fault *fault, const struct scenario *scenario, const struct run *run)
 {
     double end_s = run->seconds;
-    for (const struct fault *later = scenario->faults; later < scenario->faults + scenario->fault_count; later++) {
-        bool is_for_good = later->at_us > fault->at_us && later->for_us == 0 && fault->every_us == 0;
-        if (is_for_good && replaces(later->kind, fault->kind) && includes(&later->who, &fault->who, run)) {
-            end_s = fmin(end_s, (double)later->at_us / 1e6);
+    for (const struct fault *other = scenario->faults; other < scenario->faults + scenario->fault_count; other++) {
+        if (other->for_us == 0 && replaces(other, fault) && includes(&other->who, &fault->who, run)) {
+            end_s = fmin(end_s, (double)other->at_us / 1e6);
         }
     }
     return end_s;
