@@ -309,6 +309,7 @@ STORY(a_group_does_not_follow_its_former_seed_into_a_new_cluster_that_it_has_joi
     leave(c, n1);
     advance(c, seconds(10));
     crash(c, n1);
+    advance(c, seconds(1)); /* a faster move is a known limitation: see tests/limits/clusters_test.c */
     start_apart(c, 1);
 
     partition(c, n1 | n4, n2 | n3);
