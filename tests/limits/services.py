@@ -5,6 +5,7 @@
 # arrival_learn_abilities of src/core/detector/arrival.c takes it for one without. Its services vanish until it publishes them again.
 #
 #     tests/limits/services.py build/hearsay [TEST]
+import signal
 import sys
 
 sys.path.insert(1, f"{sys.path[0]}/../lib")
@@ -18,11 +19,14 @@ def prune_accepts_a_node_that_does_not_announce_its_store(stage: Stage) -> None:
     within("a has the service", lambda: a.get("/v1/services/web")["services"])
     assert "is running" in a.call("service prune", "b").stderr
 
-    b.stop()
+    b.stop(signal.SIGKILL)
+    within("b has failed", lambda: b.ip in a.run("members", "--status", "failed"))
     b.flags += ["--set", "announce_abilities=0"]
     b.start()
-    within("a believes that b has no store", lambda: "problem services-stale:" in a.log.read_text())
-    assert a.run("service prune", "b") == "Removed 1 service.\n"
+    within("b is back", lambda: b.ip in a.run("members", "--status", "alive"))
+
+    # Each comparison that b begins shows its store again, until its next ping or ack. So only some attempts are accepted.
+    within("prune accepts b", lambda: a.call("service prune", "b").stdout == "Removed 1 service.\n")
     within("the service returns", lambda: a.get("/v1/services/web")["services"])
 
 
