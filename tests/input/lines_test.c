@@ -48,7 +48,7 @@ static void save(const char *mark, char encoding, const char *end, uint64_t coun
     for (uint64_t i = 0; i < count; i++) {
         lines[i][0] = '\0';
         for (uint64_t n = rng_below(chance, 6) + (i + 1 == count); n > 0; n--) {
-            size_t which = size < 2 ? 0 : rng_below(chance, 5); /* without a mark, the first one must be plain */
+            size_t which = rng_below(chance, 5);
             strcat(lines[i], texts[which]);
             put(letters[which], encoding);
         }
@@ -66,11 +66,9 @@ static void lines_are_the_same_however_they_were_saved(struct rng *rng)
     } ways[] = {{"UTF-8", "", '8'},
                 {"UTF-8 with a mark", "\xef\xbb\xbf", '8'},
                 {"UTF-16LE", "\xff\xfe", 'l'},
-                {"UTF-16BE", "\xfe\xff", 'b'},
-                {"UTF-16LE without a mark", "", 'l'},
-                {"UTF-16BE without a mark", "", 'b'}};
+                {"UTF-16BE", "\xfe\xff", 'b'}};
     static const char *const ends[] = {"\n", "\r\n", "\r"};
-    size_t way = rng_below(rng, 6);
+    size_t way = rng_below(rng, sizeof ways / sizeof ways[0]);
     const char *end = PICK(rng, ends);
     char lines[LINES_MOST][80], *line;
     uint64_t count = rng_below(rng, LINES_MOST);

@@ -43,6 +43,12 @@ static char *read_file(const char *what, const char *path, char *error, size_t s
         text[used++] = '\n';
     }
 
+    if (text != NULL && lines.problem != NULL) {
+        snprintf(error, size, "the TLS %s %s: %s", what, path, lines.problem);
+        file_forget(text, used);
+        text = NULL;
+    }
+
     lines_close(&lines);
     return text;
 }

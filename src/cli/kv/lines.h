@@ -25,9 +25,6 @@ const char *line_read(struct line *line, const json_t *object, uint64_t now_ms);
 /* Likewise from text, which the line also borrows. The caller releases *object, which may be NULL. The key is empty for a blank line, and
  * for a backup's lines without a value. */
 const char *line_parse(struct line *line, json_t **object, const char *text, size_t size, bool is_backup);
-/* The two paths of line_parse. The fast one declines each line that is unusual or wrong, so all errors come from the general one. */
-bool line_parse_simple(struct line *line, const char *text, size_t size, uint64_t now_ms);
-const char *line_parse_any(struct line *line, json_t **object, const char *text, size_t size, bool is_backup, uint64_t now_ms);
 /* Is this a backup's first or last line or a comment, and not an entry that has lost its value? */
 bool line_is_frame(json_t *object);
 void line_write(FILE *out, const struct kv_item *item);

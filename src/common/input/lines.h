@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Text files line by line, however large they are, as people and programs save them: lines end with \n, \r\n or \r, a byte-order mark is
- * skipped, and UTF-16 becomes UTF-8.
+ * skipped, and UTF-16 with such a mark becomes UTF-8.
  */
 #ifndef HEARSAY_INPUT_LINES_H
 #define HEARSAY_INPUT_LINES_H

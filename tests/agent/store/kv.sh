@@ -69,6 +69,8 @@ kv import - <"$work/many" | grep -qx '5000 entries imported' || fail "import fro
 
 sed 's/"eA=="/"eQ=="/; s/$/ /' "$work/many" | tr '\n' '\r' | iconv -t UTF-16 >"$work/edited" # as editors and shells elsewhere save it
 kv import "$work/edited" | grep -qx '5000 entries imported' && has n/5000 y || fail "import of an edited file"
+iconv -t UTF-16LE "$work/many" >"$work/edited" # without a byte-order mark
+wrong 1 "line 1: a NUL byte, so this is no text; save it as UTF-8" kv import "$work/edited"
 echo '{"key":"n/1","key_base64":null,"value":"eQ==","ttl_s":null,"expires_ms":4102444800000.0,"writer":null,"written_ms":1.0}' |
     kv import - | grep -q '^1 entr' || fail "import of a row from a table"
 kv import "$work/many" >"$work/out" || fail "import again"
