@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # Prints cluster.yaml: generate.sh >cluster.yaml. Needs helm.
-# It has no label and no volumes, because a StatefulSet of an earlier release can take neither, and kubectl apply must upgrade one.
+# It has no label and no volumes, because an installed StatefulSet can take neither, and kubectl apply must upgrade one.
 set -eu
 rendered=$(helm template hearsay "$(dirname "$0")/chart" --set existingSecret=hearsay --set label= --set store.enabled=false)
 cat <<'END'

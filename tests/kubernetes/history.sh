@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=sh disable=SC2154,SC2086 # run.sh, lib.sh and cluster.sh set the variables, to single words
 #
-# The parts of run.sh about upgrades and rollbacks, each with Helm 4 and Helm 3. chart-0.3.0 is the chart as it was released.
-old_chart=tests/kubernetes/chart-0.3.0
+# The parts of run.sh about upgrades and rollbacks, each with Helm 4 and Helm 3.
 
 with_each_helm() { # FUNCTION
     path=$PATH
@@ -36,14 +35,6 @@ spares() {
     secret_state | cmp -s - $work/secret || fail "the Secret has changed: $*"
 }
 
-# The command leaves chart 0.3.0. Key and tokens stay, and with Helm 4 the object too.
-carries_over() {
-    must "$@"
-    lines=$((major - 2))
-    [ "$(secret_state | head -n $lines)" = "$(head -n $lines $work/secret)" ] || fail "the Secret has changed: $*"
-    watch_secret "$watched"
-}
-
 refuses() { # PATTERN VALUES
     ! try helm upgrade hearsay "$chart" --reuse-values --set "$2" || fail "the chart takes $2"
     said "$1" || fail "no remedy for $2"
@@ -69,16 +60,16 @@ has_extras() {
     says hearsay-1 curl -sf --oauth2-bearer "$(secret token)" "http://$(address hearsay-0):8500/v1/catalog/nodes" || fail "no Consul API"
 }
 
-# A running cluster goes from chart 0.3.0 to this one, and back in each way.
+# A running cluster goes from the image of --old to this one, and back.
 running_history() {
     in_namespace history-$major
     volumes ReadWriteOnce $members
-    must helm install hearsay $old_chart --set replicas=$members
+    must helm install hearsay "$chart" --set replicas=$members,image.tag=old
     must kubectl rollout status --timeout 3m statefulset/hearsay
     must at hearsay-0 kv put motd kept
     rotate_all
     is_whole
-    carries_over helm upgrade hearsay "$chart" --reuse-values --set existingSecret=hearsay
+    spares helm upgrade hearsay "$chart" --reuse-values --set existingSecret=hearsay,image.tag=
     is_whole
 
     must kubectl create secret generic other --from-literal "key=$("$build/hearsay" keygen)" --from-literal token=token
@@ -94,8 +85,7 @@ running_history() {
     has_extras
     spares helm rollback hearsay 2
     is_whole
-    export REVISION=1
-    spares page back
+    spares helm rollback hearsay 1
     is_whole
 
     must kubectl delete secret hearsay
@@ -106,17 +96,16 @@ running_history() {
 }
 
 part_history() {
-    hearsay_image 0.3.0 "$old_build"
+    hearsay_image old "$old_build"
     members_before=$members members=2
     with_each_helm running_history
     members=$members_before
 }
 
-parent() { # CHART ALIAS...
+parent() { # ALIAS...
     rm -rf $work/shop
     mkdir -p $work/shop/charts
-    cp -r "$1" $work/shop/charts/hearsay
-    shift
+    cp -r "$chart" $work/shop/charts/hearsay
     printf 'apiVersion: v2\nname: shop\nversion: 1.0.0\ndependencies:\n' >$work/shop/Chart.yaml
     printf -- "- {name: hearsay, version: '>0.0.0', alias: %s}\n" "$@" >>$work/shop/Chart.yaml
 }
@@ -133,6 +122,8 @@ idle_releases() {
     refuses 'set fullnameOverride=hearsay,' fullnameOverride=gossip
     refuses 'set fullnameOverride=hearsay,' nameOverride=gossip
     refuses 'label cannot change' label=other
+    spares helm upgrade hearsay "$chart" --reuse-values --set config.label=ignored
+    said 'config.label has no effect' || fail 'no warning about the label'
     refuses cascade=orphan store.enabled=false
     refuses cascade=orphan store.size=2Gi
     must kubectl delete statefulset hearsay --cascade=orphan
@@ -146,38 +137,15 @@ idle_releases() {
     watched=second-hearsay
     [ "$(secret_state | head -n 1)" = "$(head -n 1 $work/secret)" ] || fail 'the upgrade drew a new key'
 
-    in_namespace old-$major
-    must helm install hearsay $old_chart --set replicas=0,config.label=ignored
-    rotate_all
-    carries_over helm upgrade hearsay "$chart" --reuse-values --set existingSecret=elsewhere
-    said 'config.label has no effect' || fail 'no warning about the label'
-    rotate_all
-    spares helm upgrade hearsay "$chart" --reuse-values --set existingSecret=
-    spares helm rollback hearsay 2
-
-    in_namespace marked-$major
-    must helm install hearsay $old_chart --set replicas=0
-    must page keep
-    watch_secret hearsay
-    spares helm upgrade hearsay "$chart" --reuse-values --no-hooks
-    try helm rollback hearsay 1 || [ $major = 3 ] || fail 'no rollback to chart 0.3.0'
-    watch_secret hearsay
-    spares helm rollback hearsay 2
-
-    in_namespace unmarked-$major
-    must helm install hearsay $old_chart --set replicas=0
-    rotate_all
-    must helm upgrade hearsay "$chart" --reuse-values --no-hooks
-    helm get hooks hearsay | kubectl create -f - >$work/out
-    [ "$(secret_state | head -n 1)" = "$(head -n 1 $work/secret)" ] || fail 'the stored hook lacks the key'
+    # Only the Service of chart 0.3.0 lacks this annotation.
+    must kubectl annotate service hearsay hearsay/chart-
+    refuses 'first upgrade it to chart 0.13.0' replicas=0
 
     in_namespace alias-$major
-    parent $old_chart edge
-    must helm install shop $work/shop --set edge.replicas=0
+    parent edge
+    must helm install shop $work/shop --set edge.replicas=0,edge.fullnameOverride=shop-hearsay
     watch_secret shop-hearsay
-    parent "$chart" edge
-    carries_over helm upgrade shop $work/shop --set edge.replicas=0
-    parent "$chart" edge core
+    parent edge core
     spares helm upgrade shop $work/shop --set edge.replicas=0,core.replicas=0
     says '^shop-core shop-hearsay$' kubectl get statefulsets -o 'jsonpath={.items[*].metadata.name}' || fail 'an alias has renamed its cluster'
 }

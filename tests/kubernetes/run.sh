@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # Follows doc/kubernetes.md under a real kubelet: run.sh BUILD [--old BUILD] [PART...]. The chart is installed first, and all
-# parts run by default. --old names the build of an earlier release, as an absolute path; `upgrade` starts from its program.
+# parts run by default. --old names the build of the last release, as an absolute path; `upgrade` and `history` start from its program.
 # Parts: roll scale rotate cold settings crash sidecar cut second alertmanager jobs upgrade tls site sticky spread, and those of history.sh: history releases
 set -eu
 if [ "$1" != --on-node ]; then
@@ -15,7 +15,7 @@ build=$2
 shift 2
 old_build=$build
 if [ "${1:-}" = --old ]; then
-    old_build=${2:?needs the build folder of an earlier release}
+    old_build=${2:?needs the build folder of the last release}
     shift 2
 fi
 # shellcheck source=tests/kubernetes/lib.sh
@@ -31,7 +31,6 @@ library() {
 
 hearsay_image() { # TAG BUILD
     module=src/agent/http/hearsay-http.so
-    [ -e "$2/$module" ] || module=http/hearsay-http.so
     image "hearsay:$1" '"/usr/bin/hearsay"' "$2/hearsay=/usr/bin/hearsay" "$2/$module=/usr/bin/$module" \
         "$(library libsqlite3.so.0)" "$(library libm.so.6)" /usr/bin/sh /usr/bin/mv
 }
@@ -298,7 +297,6 @@ install_released() {
     must kubectl create secret generic hearsay --from-literal "key=$("$build/hearsay" keygen)" --from-literal token=token
     must kubectl apply -f $work/released.yaml
     must kubectl rollout status --timeout 3m statefulset/hearsay
-    [ "$old_build" = "$build" ] || no_alarms 'problem not-joined' # earlier releases report it at a cold start
 }
 
 in_namespace() {
@@ -306,7 +304,7 @@ in_namespace() {
     must kubectl config set-context --current --namespace "$1"
 }
 
-# released.yaml is the cluster.yaml of the releases before the chart.
+# released.yaml is the cluster.yaml of the releases before the chart. Its StatefulSet outlives upgrades, and many of its fields cannot change.
 part_upgrade() {
     hearsay_image latest "$old_build"
     for way in apply adopt; do

@@ -27,7 +27,7 @@
 {{- mulf (trimSuffix $unit $text) (get $factors $unit | default 1) 1000 | int64 -}}
 {{- end -}}
 
-{{/* A selector cannot change, and earlier releases used this one. */}}
+{{/* The selector of an installed workload cannot change. */}}
 {{- define "hearsay.selector" -}}
 app: {{ include "hearsay.name" . }}
 {{- end -}}

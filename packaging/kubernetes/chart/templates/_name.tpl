@@ -12,7 +12,7 @@
 {{- if not (hasKey $names $copy) }}
 {{- $name := include "hearsay.chooseName" . }}
 {{- if has $name (values $names) }}
-{{- include "hearsay.refuse" (printf "two copies of the chart have the name %s: give one a fullnameOverride. A release of chart 0.3.0 needs an upgrade before it gets a second copy" $name) }}
+{{- include "hearsay.refuse" (printf "two copies of the chart have the name %s: give one a fullnameOverride" $name) }}
 {{- end }}
 {{- $_ := set .Release "hearsayNames" (set $names $copy $name) }}
 {{- end }}
@@ -31,20 +31,24 @@
 {{- $name = printf "%s-%s" (trunc 43 $name | trimAll "-") (sha256sum $name | trunc 8) }}
 {{- end }}
 
-{{- /* Under another name the pods would form a new cluster, with a new key and empty volumes. Chart 0.3.0 ignored aliases. */}}
-{{- $earlier := include "hearsay.joinName" (dict "release" .Release.Name "chart" "hearsay") }}
+{{- /* Under another name the pods would form a new cluster, with a new key and empty volumes. So a cluster that has the name
+without its alias keeps it. */}}
+{{- $plain := include "hearsay.joinName" (dict "release" .Release.Name "chart" "hearsay") }}
 {{- $installed := "" }}
 {{- if .Release.IsUpgrade }}
 {{- range (lookup "v1" "Service" .Release.Namespace "").items }}
 {{- $notes := .metadata.annotations | default dict }}
 {{- $copy := get $notes "hearsay/chart" }}
-{{- $isEarlier := and (not $copy) (eq .metadata.name $earlier) (eq (dig "labels" "app.kubernetes.io/component" "" .metadata) "gossip") }}
-{{- if and (eq (get $notes "meta.helm.sh/release-name") $.Release.Name) (or $isEarlier (eq $copy (include "hearsay.copy" $))) }}
+{{- if eq (get $notes "meta.helm.sh/release-name") $.Release.Name }}
+{{- if eq $copy (include "hearsay.copy" $) }}
 {{- $installed = .metadata.name }}
+{{- else if and (not $copy) (eq .metadata.name $plain) (eq (dig "labels" "app.kubernetes.io/component" "" .metadata) "gossip") }}
+{{- include "hearsay.refuse" "this release is of chart 0.3.0, and Helm would delete its key: first upgrade it to chart 0.13.0" }}
 {{- end }}
 {{- end }}
 {{- end }}
-{{- if and (eq $installed $earlier) (not .Values.nameOverride) (not .Values.fullnameOverride) }}
+{{- end }}
+{{- if and (eq $installed $plain) (not .Values.nameOverride) (not .Values.fullnameOverride) }}
 {{- $name = $installed }}
 {{- else if and $installed (ne $installed $name) }}
 {{- include "hearsay.refuse" (printf "the cluster %s cannot be renamed to %s, because it would lose its key and its volumes: set fullnameOverride=%s, or install another release" $installed $name $installed) }}
