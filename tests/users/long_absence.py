@@ -96,10 +96,7 @@ def reinstall_among_older_agents():
     need("the service is in the Merkle tree", lambda: store_of(image)["root_entries"] > 0)
     image.stop()
 
-    # 0.7.0 erases the keys here. A wrong result would not count as worse, but an exception always counts.
-    values = fleet.values_after_return(BUILD)
-    if values != [KEPT] * 3:
-        raise RuntimeError(f"values after a reinstall: {values}")
+    expect("values after a reinstall", fleet.values_after_return(BUILD), [KEPT] * 3)
 
 
 def user():

@@ -22,7 +22,6 @@ class Cluster:
         self.running = [Agent(number, *with_data(f"n{number}"), *seeds, *AGENT_FLAGS, inside=self.clock.boot(number)).start(LAST_RELEASE)
                         for number in range(1, HOSTS + 1)]
         self.await_members()
-        self.clock.skip(60 * MINUTE, steps=2)  # 0.7.0 can revive keys from a cluster's first seconds (doc/upgrades.md)
 
         self.values = {}
         for number in range(30):
