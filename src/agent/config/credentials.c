@@ -42,7 +42,7 @@ void credentials_apply(struct config *config)
         char **setting = known[i].setting;
         text_printf(&value, "%s%s/%s", known[i].mark, folder, known[i].file);
 
-        /* Earlier versions ignored http.crt: it counts only where a key lacks its certificate. */
+        /* The file http.crt counts only where a key lacks its certificate. */
         bool is_wanted = setting != &config->http_tls_cert || (*setting == NULL && config->http_tls_key != NULL);
         if (is_wanted && is_filled(value.data + strlen(known[i].mark))) {
             config->overriding = *setting != NULL && strstr(*setting, known[i].file) == NULL ? known[i].file : config->overriding;

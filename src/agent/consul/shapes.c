@@ -119,7 +119,7 @@ size_t shapes_checks(const struct hearsay_service *service, const struct extras 
                                       .state = HEARSAY_SERVICE_CRITICAL};
         snprintf(last->id, sizeof last->id, "_service_maintenance:%.*s", TEXT(service->id));
         count++;
-    } else if (!has_output && service->state != HEARSAY_SERVICE_PASSING) { /* of an earlier release, or its host name is unknown */
+    } else if (!has_output && service->state != HEARSAY_SERVICE_PASSING) { /* it has no details of checks, or its host name is unknown */
         *last = (struct consul_check){.name = "Service state", .output = service->output, .state = service->state};
         snprintf(last->id, sizeof last->id, "_service_state:%.*s", TEXT(service->id));
         count++;

@@ -16,7 +16,7 @@ static struct note format(const char *before, struct note_key key, const char *a
     return note;
 }
 
-/* 0.6.0 ignores what stands before the key, so it reads each event that must not run again as missed. */
+/* Scripts outlive their agent and write these lines too, so the words must stay the same across an upgrade. */
 struct note lock_file_line(struct note_key key, enum fate fate)
 {
     static const struct {

@@ -7,7 +7,7 @@
  * is no such document. A member keeps what it wrote for page 0 under the asker's stamp, so all pages show one moment.
  *
  * With Linux's usual limit, the asker's socket holds only 180 pages. So each member answers at a random moment within `span` milliseconds.
- * Library nodes and releases before 0.10.0 ignore the span.
+ * Library nodes ignore the span.
  */
 #ifndef HEARSAY_AGENT_DOCUMENTS_H
 #define HEARSAY_AGENT_DOCUMENTS_H

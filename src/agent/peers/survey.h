@@ -20,7 +20,7 @@ uint32_t survey_want(struct agent *agent, uint64_t age_ms);
 bool survey_is_in_round(const struct agent *agent, uint32_t round);
 bool survey_is_asking(const struct agent *agent);
 
-/* The status command of 0.5.0 takes each incident for a fault, so it gets no notes. */
+/* A client of RPC may take each incident for a fault, so it gets notes only if it asks for them. */
 enum survey_notes { SURVEY_WITHOUT_NOTES, SURVEY_WITH_NOTES };
 /* Begins the JSON of GET /v1/problems?all: our own document of problems, and what the others said last. round is the one that
  * the reader waits for. */

@@ -83,8 +83,7 @@ void check_resume(struct check *check, enum hearsay_service_state state, struct 
 void check_redefine(struct check *check, const struct check_definition *definition, const struct words *variables, void *user);
 /* A heartbeat, or anybody's word about it. */
 void check_report(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output);
-/* Its output for the store and the disk, with a space for each NUL. The reader of saved results refuses that byte, and so does
- * `service list` of 0.11.0 and earlier. */
+/* Its output for the store and the disk, with a space for each NUL. The reader of saved results refuses that byte. */
 struct hearsay_bytes check_output_text(const struct check *check, uint8_t room[CHECKS_TEXT_BYTES]);
 /* Forgets it; a script that runs is stopped. */
 void check_stop(struct check *check);

@@ -206,7 +206,7 @@ static int ask(struct client *client, const char *name, uint64_t ltime)
         return EXIT_FAILED;
     }
     if (strcmp(error, "Unsupported command") == 0) {
-        return command_fail("this is a Serf agent or an older hearsay agent, which keeps no record of events");
+        return command_fail("this is a Serf agent, which keeps no record of events");
     }
     return error[0] == '\0' ? EXIT_DONE : command_fail("%s%s%s", name, name[0] == '\0' ? "" : ": ", error);
 }

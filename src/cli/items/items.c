@@ -142,7 +142,7 @@ static int run_items(int count, char **arguments)
         return COMMAND_USAGE("%s", hearsay_err_text(HEARSAY_ERR_ITEM_NAME));
     }
     rollout.client = client_connect();
-    rollout.client->unsupported = "this is a Serf agent or an older hearsay agent, which cannot list or withdraw items";
+    rollout.client->unsupported = "this is a Serf agent, which cannot list or withdraw items";
     return withdraws ? change_item("item-withdraw", arguments[1]) : use_list(has_name ? arguments[1] : NULL);
 }
 

@@ -17,7 +17,7 @@ struct keyring {
     uint32_t members, answers, failures;
     struct keyring_pair *keys, *messages; /* sorted by name */
     struct keyring_pair *unkept;          /* members that have their keys in memory only; of list-keys */
-    struct keyring_pair *primaries;       /* the keys that members encrypt with. Serf and older agents do not say */
+    struct keyring_pair *primaries;       /* the keys that members encrypt with. Serf does not say */
     size_t key_count, message_count, unkept_count, primary_count;
     char error[512]; /* the agent's, "" = all is well */
 };

@@ -15,7 +15,7 @@
 
 #define KV_KEY_MAX 512u
 #define KV_VALUE_MAX (1u << 20)
-#define KV_UNSUPPORTED "this agent does not support the shared store: it is a Serf agent, or an older hearsay"
+#define KV_UNSUPPORTED "this agent does not support the shared store: it is a Serf agent"
 
 /* The word that follows a number. */
 static inline const char *kv_entries(uint64_t count)

@@ -53,7 +53,7 @@ static bool ask(const char *name, struct reply *reply)
     client_close(&client);
 
     if (is_asked && !reply->has_life && reply->is_acked) {
-        return COMMAND_FAIL_FALSE("%s cannot be evicted; stop it on its host. It is Serf, an older release, or not evictable", name);
+        return COMMAND_FAIL_FALSE("%s cannot be evicted; stop it on its host. It is a Serf agent, or not evictable", name);
     }
     if (is_asked && !reply->has_life) {
         return COMMAND_FAIL_FALSE("%s does not answer; if it is down, remove it with `hearsay force-leave`", name);

@@ -20,7 +20,7 @@ static bool name_script(struct client *client)
     if (is_known) {
         return true;
     }
-    client_close(client); /* an older agent takes the body for the next request */
+    client_close(client); /* Serf takes the body for the next request */
     return client_open(client);
 }
 

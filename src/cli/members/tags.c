@@ -34,7 +34,7 @@ static bool put_request(struct writer *w)
     return !w->is_full && !keys.is_full && !pairs.is_full;
 }
 
-/* Serf and older agents do not know this request, and then nothing is said. */
+/* Serf does not know this request, and then nothing is said. */
 static void say_if_not_kept(struct client *client)
 {
     char answer[200];

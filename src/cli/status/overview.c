@@ -211,7 +211,7 @@ void overview_print_json(const struct overview *o, const char *filter)
     const struct field *spread = FIELDS(field_str("name", s->name), field_uint("ago_ms", s->ago_ms), field_uint("members", s->members),
                                         field_uint("answered", s->answered), field_uint("heard", s->heard), field_uint("hops", s->hops),
                                         field_int("half_us", (int64_t)s->half_us), field_int("last_us", (int64_t)s->last_us));
-    char *problems = json_dumps(json_object_get(o->problems, "problems"), JSON_COMPACT); /* NULL from an older agent */
+    char *problems = json_dumps(json_object_get(o->problems, "problems"), JSON_COMPACT); /* NULL from Serf */
     char *silent = json_dumps(json_object_get(o->problems, "silent"), JSON_COMPACT);
     char *incidents = json_dumps(json_object_get(o->problems, "incidents"), JSON_COMPACT);
     struct text members = {0};

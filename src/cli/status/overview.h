@@ -30,7 +30,7 @@ struct overview {
     uint64_t now_ms, health, packets_in, packets_out, bytes_in, bytes_out, probes, probes_failed, waiting, entries, store_bytes;
     bool has_store;
     bool is_asking; /* the agent waits for the others' word: more is known soon */
-    json_t *problems; /* as GET /v1/problems?all; NULL from an older agent */
+    json_t *problems; /* as GET /v1/problems?all; NULL from Serf */
     struct overview_spread spread;
     struct overview_member *members;
     size_t count;

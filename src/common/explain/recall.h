@@ -30,7 +30,7 @@ void recall_add(struct recall *recall, const char *name, struct hearsay_bytes fr
 /* Sorts the records by time. If none is about the member, the others' pauses explain nothing and are dropped. */
 void recall_finish(struct recall *recall, const char *name);
 void recall_free(struct recall *recall);
-/* The evidence about this member in the sorted records, for agents that cannot collect facts: Serf, and releases before 0.5.0. */
+/* The evidence about this member in the sorted records, for Serf agents, which cannot collect facts. */
 struct evidence *recall_as_evidence(const struct recall *recall, const char *name, int64_t now_ms);
 
 #endif

@@ -17,7 +17,7 @@ void item_notice_update(struct item_host *h, const struct item_record *r)
     (void)item_input(h, (struct input){.kind = r->memory >= MEMORY_KNOWN ? INPUT_ITEM_ADD : INPUT_ITEM_DROP, .text = id});
 }
 
-/* No hash covers a notice, so it can carry a mark that the manifest lacks. Older releases store that mark and pass it on. */
+/* No hash covers a notice, so it can carry a mark that the manifest lacks. */
 static void put_notice_of(struct writer *w, const struct item_record *r)
 {
     struct manifest head = r->manifest;

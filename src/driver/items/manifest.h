@@ -4,8 +4,8 @@
  *
  *     version 1 | size 8 | sent, in Unix ms 8 | length 1 | name | length 1 | sender, marks | [length 1 | tags] | SHA-256 of each piece
  *
- * Marks are a tab and letters, which nodes of 0.2.0 take for a part of the sender's name. An item that those nodes would misunderstand has
- * version 2, and only that version has the tags.
+ * Marks are a tab and letters. Only version 2 has the tags. An item that needs nothing of version 2 keeps version 1, because its id is
+ * the hash of that form.
  */
 #ifndef HEARSAY_DRIVER_MANIFEST_H
 #define HEARSAY_DRIVER_MANIFEST_H

@@ -148,7 +148,7 @@ if has_tool serf; then
     within "s5 answers" serf members -rpc-addr="$net.5:7373"
     for command in 'put k v' 'get k' list status watch; do
         # shellcheck disable=SC2086
-        wrong 1 "this agent does not support the shared store: it is a Serf agent, or an older hearsay" kv $command
+        wrong 1 "this agent does not support the shared store: it is a Serf agent" kv $command
     done
     wrong 1 'this agent does not support the shared store' kv import "$work/many"
 fi
