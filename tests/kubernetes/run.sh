@@ -87,7 +87,8 @@ part_rotate() {
     must page rotate
     must page roll
     within 'all use the new key after a rollout' has_only_the_secrets_key
-    must at hearsay-0 doctor
+    try at hearsay-0 doctor # it exits with 1 while wrong-key lasts
+    said "^$members of $members members" || fail 'doctor does not reach all members'
     no_alarms 'problem wrong-key'
     has_value hearsay-0 || fail 'the rotation lost the store'
     must page roll # forgets wrong-key, which lasts 100 s

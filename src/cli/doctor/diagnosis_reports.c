@@ -18,8 +18,8 @@ static bool is_in_a_view(const struct census *c, const char *name)
     return false;
 }
 
-/* Some problems do not decide the exit code: what strangers cause, such as an earlier doctor with a wrong key; what may be over already;
- * and what can be intended, such as a set of one, or some members that do not probe. */
+/* A problem decides the exit code, as it does for `status`, unless it can be intended, such as a set of one or some members that do not
+ * probe, or doctor's own pings show whether it is over. */
 static enum severity severity_of(const struct census *c, const struct shared_problem *p)
 {
     bool is_note = symptom_of(p->id)->is_note;

@@ -17,7 +17,7 @@ struct symptom {
     /* For doctor: */
     bool may_pass;         /* an update that is still spreading looks like this, so doctor looks again */
     bool is_no_proof;      /* as doctor's own finding, it may be due to doctor's host or to a mere restart */
-    bool is_note;          /* as a member's report, it may be over, intended, or caused by a stranger */
+    bool is_note;          /* as a member's report, it may be intended, or doctor measures whether it still holds */
     bool is_in_headline;   /* even as a note, it means that not all members may be well */
     const char *next_step; /* what tells its possible causes apart, or NULL */
 };
