@@ -40,6 +40,7 @@ void handlers_begin_wait(struct handlers *h)
 {
     h->is_stopping = true;
     h->obstacle = survivors_hold_events(h) ? OBSTACLE_NEXT_START : OBSTACLE_NONE;
+    handlers_start_waiting(h); /* none waits for the disk any more */
 }
 
 void handlers_end_wait(struct handlers *h)

@@ -37,6 +37,7 @@ struct survivor_report {
 /* Only survivors.c uses the fields of these two structs. */
 struct survivors {
     struct survivor_lock events, items;
+    int synced_notes;              /* handlers.lock again; a write to this descriptor waits for the disk. 0 = there is none */
     struct lock_holder *holders;   /* of the lock of events, while work waits for it */
     struct survivor_report report; /* of a survivor whose handler is unknown */
     uint64_t opened_ms;
@@ -75,7 +76,7 @@ unsigned survivors_list(const struct handlers *h, struct text *items);
 bool survivors_claim(struct handler *r);
 void survivors_drop_claim(struct handler *r);
 /* Writes the command that runs the handler's script for e, and sets the descriptors that it must inherit. */
-void survivors_wrap(struct handler *r, const struct errand *e, struct text *command, int *lock, int *claim);
+void survivors_wrap(struct handler *r, const struct errand *e, struct text *command, int *lock, int *claim, int *notes);
 /* The agent has seen the handler's script for this item end. */
 void survivors_forget_install(const struct handler *r, const struct errand *e);
 /* Tells the next agent the fate of e, unless its script still reaches its end. Returns that fate, or FATE_OPEN if e has no notes. */
