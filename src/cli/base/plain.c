@@ -44,6 +44,15 @@ void plain_tame(char *text)
 
 void plain_tame_lines(char *text)
 {
+    char *end = text;
+    for (const char *c = text; *c != '\0'; c++) {
+        if (c[0] != '\r' || c[1] != '\n') {
+            *end++ = *c;
+        }
+    }
+    end -= end > text && end[-1] == '\n';
+    *end = '\0';
+
     text_tame(text, "\n\t");
 }
 

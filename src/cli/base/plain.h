@@ -17,7 +17,7 @@ char *plain_copy(struct hearsay_bytes bytes);
 void plain_into(char *out, size_t size, struct hearsay_bytes bytes);
 /* Replaces control characters by '?', in place. Text that goes into JSON need not come here: it is escaped by plain_print_json. */
 void plain_tame(char *text);
-/* The same, but lines and tabs stay what they are. */
+/* The same, but lines and tabs stay what they are. CR LF becomes LF, and the end of the last line is removed. */
 void plain_tame_lines(char *text);
 /* plain_copy and plain_tame in one. */
 char *plain_tame_copy(struct hearsay_bytes bytes);
