@@ -34,6 +34,11 @@ struct awaited {
 
 void awaited_open(struct awaited *a, enum awaited_mode mode, const struct flag_list *nodes, const struct flag_list *tags);
 void awaited_close(struct awaited *a);
+/* Asks for the roster again if it is no longer fresh, and returns whether it did. */
+bool awaited_refresh(struct awaited *a);
+/* Whether the filters mean this member, whatever its status. That is certain only if we can apply them all. */
+bool awaited_passes_filters(const struct awaited *a, const struct roster_member *m);
+bool awaited_can_apply_filters(const struct awaited *a);
 void awaited_note(struct awaited *a, struct hearsay_bytes from, bool is_answer);
 /* Whether every member that was asked has answered. */
 bool awaited_is_complete(const struct awaited *a);
