@@ -9,7 +9,7 @@ from collections import Counter
 from pathlib import Path
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
-from stage import DIRECT, NET, Agent, Stage, play, within
+from stage import DIRECT, NET, Agent, Stage, call, play, within
 
 EXAMPLE = Path(__file__).resolve().parents[3] / "examples/haproxy"
 
@@ -94,8 +94,27 @@ def the_handler_spares_a_process_that_has_the_id_of_a_former_haproxy(stage: Stag
     assert other.wait() == 0 and "does not run" in said
 
 
+def the_handler_repeats_a_reload_that_has_failed(stage: Stage) -> None:
+    def write_upstreams() -> int:
+        words = [EXAMPLE / "write-upstreams", "upstreams.cfg", "haproxy.pid"]
+        return call(words, cwd=stage.work, input='{"service": "web", "services": []}').returncode
+
+    proxy = stage.spawn("proxy", [sys.executable, "-c", RELOADING], stdin=subprocess.DEVNULL)
+    pid_file = stage.work / "haproxy.pid"
+    pid_file.write_text("unreadable")
+    assert [write_upstreams(), write_upstreams()] == [1, 1]
+
+    within("the stand-in has its name", lambda: Path(f"/proc/{proxy.pid}/comm").read_text() == "haproxy\n")
+    pid_file.write_text(str(proxy.pid))
+    assert write_upstreams() == 0
+    within("the signal arrives", lambda: proxy.poll() == 0)
+
+    pid_file.write_text("unreadable")
+    assert write_upstreams() == 0, "it reloads although nothing has changed"
+
+
 if not shutil.which("haproxy"):
     print("skipped: haproxy is not installed")
     sys.exit(77)
 play([haproxy_follows_the_handler_through_a_failure_and_a_recovery, the_handler_waits_for_the_end_of_a_reload,
-      the_handler_spares_a_process_that_has_the_id_of_a_former_haproxy])
+      the_handler_spares_a_process_that_has_the_id_of_a_former_haproxy, the_handler_repeats_a_reload_that_has_failed])
