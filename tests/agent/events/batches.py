@@ -159,7 +159,8 @@ def an_agent_serves_more_runs_than_it_remembers(stage):
 
 def who_may_not_ask_a_query_cannot_use_batches(stage):
     config, ran = stage.work / "tokens.json", stage.work / "ran"
-    config.write_text(json.dumps({"http_token": "full-s3cret-token", "http_tokens": [{"token": "narrow-s3cret-token", "allow": ["query:other", "query:hearsay-batch"]}]}))
+    config.write_text(json.dumps({"http_commands": True, "http_token": "full-s3cret-token",
+                                  "http_tokens": [{"token": "narrow-s3cret-token", "allow": ["query:other", "query:hearsay-batch"]}]}))
     a = Agent(stage, "a", 1, "--config-file", str(config), "--event-handler", f"query=touch {ran}")
     a.flags += ["--rpc-auth", "rpc-s3cret"]
     os.environ["HEARSAY_RPC_AUTH"] = "rpc-s3cret"
