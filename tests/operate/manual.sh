@@ -202,6 +202,8 @@ within 'the agent is back' on 2 sh -c "systemctl is-active -q hearsay && [ \$(sy
 all_see 3
 [ "$(on 2 xargs -a /var/lib/hearsay/slow)" = 'began ended' ] || fail 'the restart killed or repeated the script'
 
+. "$(dirname "$0")/recipes.sh"
+
 # An upgrade goes unnoticed.
 changes() {
     on 1 journalctl -u hearsay -o cat | grep -c 'EventMember\(Join\|Failed\|Leave\): n2'

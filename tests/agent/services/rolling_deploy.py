@@ -19,6 +19,7 @@ from stage import DIRECT, NET, PATIENCE_S, Agent, Stage, play, within
 
 EXAMPLE = Path(__file__).resolve().parents[3] / "examples/haproxy"
 SERVER_FLAGS, BALANCER_FLAGS, _ = re.findall(r"^hearsay agent (.*)", (EXAMPLE / "README.md").read_text().replace("\\\n", ""), re.MULTILINE)
+GUIDE = (EXAMPLE.parents[1] / "doc/operations.md").read_text()
 BALANCER = f"{NET}.4"
 BELOW_SERVER_TIMEOUT_S = 25
 
@@ -188,6 +189,68 @@ def retries_are_also_safe_with_a_written_list(stage: Stage) -> None:
     expect_safe_retries(stage, servers[0])
 
 
+def install_recipe(stage: Stage, server: Server) -> Path:
+    """Gives the server the scripts of doc/operations.md, and returns the folder that stands for its file system."""
+    root = stage.work / f"host{server.number}"
+    for folder in "bin", "run", "web/releases/new", "web/releases/broken":
+        (root / folder).mkdir(parents=True)
+    (root / "bin/hearsay").symlink_to(Path(sys.argv[1]).resolve())
+
+    changes = {"/srv/shop": f"{root}/web", "/run/hearsay": f"{root}/run", "shop": "web", "127.0.0.1": server.ip, "--retry 30": "--retry 2"}
+    for name in "ask-systemd", "deploy-shop":
+        script = GUIDE.split(f"cat >/usr/local/bin/{name} <<'END'\n")[1].split("\nEND\n")[0]
+        (root / "bin" / name).write_text(re.sub("|".join(changes), lambda found: changes[found[0]], script))
+        (root / "bin" / name).chmod(0o755)
+    return root
+
+
+def the_deploy_of_the_guide_loses_no_request_and_a_broken_release_touches_one_host(stage: Stage) -> None:
+    servers = {}
+    for server in [Server(stage, number) for number in (1, 2, 3, 5)]:
+        root = servers[server] = install_recipe(stage, server)
+        handler = f"query:deploy=PATH={root}/bin:$PATH HEARSAY_RPC_ADDR={server.ip} deploy-shop"
+        start_agent(stage, server.number, SERVER_FLAGS, "--tag", "role=web", "--event-handler", handler)
+    balancer = start_agent(stage, 4, BALANCER_FLAGS)
+    start_haproxy(stage, EXAMPLE / "haproxy.cfg")
+    within("HAProxy uses all servers", lambda: servers_in_use() == 4)
+
+    def play_systemd() -> None:
+        for server, root in servers.items():
+            if (root / "run/restart-web").exists():
+                server.process.kill()
+                server.process.wait()
+                server.name = "down"
+                if (root / "web/current").readlink().name == "new":
+                    server.start("new")
+                (root / "run/restart-web").rename(root / "run/restart-web.done")
+
+    def deploy(release: str) -> "subprocess.CompletedProcess[str]":
+        command = pool.submit(balancer.call, "query", "--batch", "1", "--tag", "role=^web$", "deploy", release)
+        within("the deploy ends", lambda: play_systemd() or command.done(), seconds=2 * PATIENCE_S)
+        return command.result()
+
+    def send_requests(method: str, client: HTTPConnection) -> set[str]:
+        names = set()
+        while not is_over.is_set():
+            names.add(ask(client, method))
+        return names
+
+    is_over, pool = threading.Event(), stage.enter_context(ThreadPoolExecutor(5))
+    loads = [pool.submit(send_requests, method, connect(stage)) for method in ["GET", "POST", "POST", "POST"]]
+    stage.callback(is_over.set)
+
+    done = deploy("new")
+    assert done.returncode == 0 and [server.name for server in servers] == ["new1", "new2", "new3", "new5"], done.stdout
+
+    done = deploy("broken")
+    assert done.returncode == 1 and "n1 failed" in done.stdout and "Not asked (untouched): n2, n3, n5" in done.stdout, done.stdout
+    assert [server.name for server in servers] == ["down", "new2", "new3", "new5"] and servers_in_use() == 3
+
+    is_over.set()
+    assert set().union(*(load.result() for load in loads)) >= {"old5", "new1", "new2", "new3", "new5"}
+    print(len(journal(stage)), "requests")
+
+
 own_host.enter(firewall.FIREWALL, "haproxy -v", needs_root=False)
 play([a_rolling_deploy_loses_and_repeats_no_request, dns_drops_a_dead_host_before_the_verdict_and_retries_are_safe,
-      retries_are_also_safe_with_a_written_list])
+      retries_are_also_safe_with_a_written_list, the_deploy_of_the_guide_loses_no_request_and_a_broken_release_touches_one_host])
