@@ -62,7 +62,8 @@ on 1 sh -c 'hearsay kv delete blocked/typo && hearsay kv delete blocked/ourselve
 within 'n2 lets us in again' proxy_answers 2 200
 
 for n in 2 3; do
-    on "$n" sh -ec 'rm /etc/hearsay/shop.json /etc/hearsay/blocked.json; systemctl reload hearsay; systemctl stop shop haproxy' ||
-        fail "n$n cannot drop the recipes"
+    on "$n" sh -c 'rm /etc/hearsay/shop.json /etc/hearsay/blocked.json && systemctl reload hearsay' || fail "n$n does not reload"
+    within "n$n no longer checks the shop" on "$n" sh -c '! hearsay service checks | grep -q ^shop'
+    on "$n" systemctl stop shop haproxy
     warnings "$n" >/dev/null # they are about the failures above
 done
