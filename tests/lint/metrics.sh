@@ -27,6 +27,7 @@ awk '
     /^<!-- metrics .* -->$/ {
         is_inside = 1
         labels["hearsay_problem"] = "{id,severity}"
+        labels["hearsay_service_health"] = "{service,health}"
         print "| metric | type | meaning |\n|---|---|---|"
         for (i = 1; i <= count; i++) {
             name = names[i]

@@ -43,7 +43,7 @@ agent a1 1 --encrypt "@$work/key" --store
 agent a2 2 --encrypt "@$work/key" --store --retry-join "$net.1"
 agent a3 3 --encrypt "@$work/key" --store --retry-join "$net.1"
 a3=$pid
-sed 's/\[[0-9]*m\]/[20s]/g; s/for: [0-9]*m$/for: 2s/' "$2" >"$work/alerts.yml"
+sed 's/\[[0-9]*m\]/[20s]/g; s/offset [0-9]*m/offset 20s/g; s/for: [0-9]*m$/for: 2s/' "$2" >"$work/alerts.yml"
 targets 1 2 3 >"$work/targets.json"
 cat >"$work/prometheus.yml" <<END
 global: {scrape_interval: 1s, evaluation_interval: 1s}
@@ -75,14 +75,22 @@ adopt b3
 within 'the stranger runs' asks 200 '^hearsay_members\{status="alive"\} 1$' "http://$net.4:7380/metrics"
 targets 1 2 3 4 5 6 >"$work/targets.json"
 "$HEARSAY" service register --rpc-addr "$net.1:7373" web --port 80 --ttl 1h || fail 'cannot register a service'
+for instance in 1:passing 2:critical 3:critical; do
+    "$HEARSAY" service register --rpc-addr "$net.1:7373" api --id "api-${instance%:*}" --port 81 --ttl 1h --initial "${instance#*:}" ||
+        fail 'cannot register an instance'
+done
 head -c 300000 /dev/urandom >"$work/blob"
 for i in 1 2 3 4 5 6 7 8; do
     "$HEARSAY" kv put --rpc-addr "$net.1:7373" --file "$work/blob" "blob/$i" >/dev/null || fail 'cannot put'
 done
 kill -9 "$a3"
 
-for alert in $(sed -n 's/^ *- alert: //p' "$2") wrong-key wrong-label not-joined 'disk-f[a-z]*' service-down member-failed; do
+for alert in $(sed -n 's/^ *- alert: //p' "$2" | grep -v Unreachable) wrong-key wrong-label not-joined 'disk-f[a-z]*' service-down member-failed; do
     within "$alert fires" has_fired "$alert"
 done
 grep -Eq '"id":"member-failed"},"value":\[[0-9.]+,"1"' "$work/fired" || fail "one problem must send one alert: $(cat "$work/fired")"
+
+has_fired HearsayAgentsUnreachable && fail 'one dead agent counts as most of them'
+targets 1 3 7 >"$work/targets.json"
+within 'HearsayAgentsUnreachable fires' has_fired HearsayAgentsUnreachable
 exit 0

@@ -11,6 +11,8 @@
 
 #include <hearsay/services.h>
 
+#define SERVICES_SHOWN 200 /* every agent repeats their series */
+
 static bool wants(const char *names, const char *one)
 {
     struct hearsay_bytes name;
@@ -57,6 +59,52 @@ static void put_own(const struct agent *agent, bool is_scraper, struct text *out
     }
 }
 
+enum trouble { TROUBLE_DOWN, TROUBLE_MOSTLY_DOWN, TROUBLE_LESS, TROUBLES };
+
+static uint32_t count_unhealthy(struct hearsay_services_counts counts)
+{
+    return counts.instances - counts.healthy - counts.maintenance;
+}
+
+static enum trouble trouble_of(const struct hearsay_services *catalog, const struct hearsay_services_name *service)
+{
+    bool is_half_well = service->healthy >= service->instances - service->healthy; /* this spares most services a lookup */
+    if (is_half_well || count_unhealthy(hearsay_services_count(catalog, service->name)) <= service->healthy) {
+        return TROUBLE_LESS;
+    }
+    return service->healthy == 0 ? TROUBLE_DOWN : TROUBLE_MOSTLY_DOWN;
+}
+
+/* The catalog has only valid names, which need no escaping. */
+static void put_service(const struct hearsay_services *catalog, struct hearsay_bytes name, struct text *out)
+{
+    struct hearsay_services_counts counts = hearsay_services_count(catalog, name);
+    const char *const healths[] = {"healthy", "unhealthy", "maintenance"};
+    const uint32_t numbers[] = {counts.healthy, count_unhealthy(counts), counts.maintenance};
+
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        text_printf(out, "hearsay_service_health{service=\"%s\",health=\"%s\"} %u\n", (const char *)name.data, healths[i], numbers[i]);
+    }
+}
+
+/* The worst come first, so that the limit hides no service that an alert needs. Returns how many it has written. */
+static uint32_t put_each_service(struct hearsay_services *catalog, struct text *out)
+{
+    uint32_t shown = 0;
+    head(out, "hearsay_service_health", "gauge", "instances of each service in the whole cluster");
+
+    for (enum trouble trouble = TROUBLE_DOWN; trouble < TROUBLES; trouble++) {
+        struct hearsay_services_name service;
+        for (size_t position = 0; shown < SERVICES_SHOWN && hearsay_services_next_name(catalog, &position, &service);) {
+            if (trouble_of(catalog, &service) == trouble) {
+                put_service(catalog, service.name, out);
+                shown++;
+            }
+        }
+    }
+    return shown;
+}
+
 /* Every agent knows the services of all nodes, so each tells the same. */
 static void put_services(struct hearsay_services *catalog, struct text *out)
 {
@@ -66,6 +114,9 @@ static void put_services(struct hearsay_services *catalog, struct text *out)
     labelled(out, "hearsay_service_instances", "health", "healthy", all.healthy);
     labelled(out, "hearsay_service_instances", "health", "unhealthy", all.instances - all.healthy);
     gauge(out, "hearsay_services_down", "services of which no instance is healthy", all.unhealthy_names);
+
+    uint32_t shown = put_each_service(catalog, out);
+    gauge(out, "hearsay_services_omitted", "services that hearsay_service_health has no room for", all.names - shown);
 }
 
 static void put_dns(const struct dns *dns, struct text *out)
