@@ -19,7 +19,7 @@ cluster "instance ring w-3 $net.3 200 LEFT" "instance ring w-4 $net.4 3 JOINING"
 spawn members python3 -B "$members" serve "$work/cluster"
 within 'the members listen' has_line "$work/members.log" listening
 expect 0 'they agree' "$net.1"
-has_line "$work/out" 'memberlist.tls_enabled' || fail 'dskit has no keys'
+has_line "$work/out" 'memberlist.tls_enabled.*cannot look through TLS' || fail 'dskit has no keys'
 
 cluster "instance ring w-3 $net.3 100 ACTIVE"
 finds ring-unhealthy '^problem +w-3 is unhealthy in the ring collectors/ring: its last heartbeat was 10[01] s ago' "$net.1"
@@ -32,6 +32,50 @@ has_line "$work/out" "^collectors/ring +w-2 +$net.2:9095 +ACTIVE +a +2 +[3-9]s +
 has_line "$work/out" '^problem +w-3 is unhealthy' || fail 'inspect misses the dead instance'
 "$HEARSAY" inspect --format json "$net.1" >"$work/out"
 has_line "$work/out" '^  "finding": "w-3 is unhealthy' || fail 'programs miss the dead instance'
+
+# Only ACTIVE instances take writes.
+ingesters() { # 'STATE [ZONE]'...: a further ring of the two members
+    cluster
+    n=0
+    for state; do
+        n=$((n + 1))
+        echo "instance ${ring:-ingester} i-$n $net.1$n 3 $state" >>"$work/cluster"
+    done
+}
+ingesters ACTIVE ACTIVE ACTIVE
+expect 0 'they agree, and all answer' "$net.1"
+has_line "$work/out" 'ring collectors/ingester: 3 ACTIVE' || fail 'a healthy answer names no ring'
+"$HEARSAY" doctor --format json "$net.1" | grep -q '"active": 3' || fail 'programs learn of no ring'
+ingesters ACTIVE LEAVING LEAVING
+finds ring-inactive '^problem +2 of 3 instances of the ring collectors/ingester are not ACTIVE' "$net.1"
+expect 1 "i-2 is LEAVING at $net.12:9095" "$net.1"
+ingesters 'ACTIVE a' 'ACTIVE a' 'PENDING b' 'JOINING b' 'LEAVING c' 'LEAVING c'
+finds ring-inactive '^problem +4 of 6 instances' "$net.1"
+ingesters ACTIVE ACTIVE JOINING
+notes ring-changing '^note +1 of 3 instances of the ring collectors/ingester is not ACTIVE' "$net.1"
+ingesters JOINING
+expect 0 'see the notes: ring-changing' "$net.1"
+ingesters 'ACTIVE a' 'ACTIVE a' 'LEAVING b' 'LEAVING b'
+expect 0 'ingester: 2 ACTIVE, 2 LEAVING' "$net.1"
+ingesters ACTIVE ACTIVE ACTIVE JOINING JOINING PENDING PENDING
+expect 0 'ingester: 3 ACTIVE, 2 PENDING, 2 JOINING' "$net.1"
+ring=distributor
+ingesters ACTIVE LEAVING LEAVING
+expect 0 'distributor: 1 ACTIVE, 2 LEAVING' "$net.1"
+printf '%s\n' "member w-1 $net.1" "member w-2 $net.2" >"$work/cluster"
+expect 0 'no ring has an instance' "$net.1"
+
+# The halves of a split have forgotten each other's members, but not each other's instances. Another installation has only the same names.
+printf '%s\n' "member w-5 $net.5" "instance ring w-5 $net.5 3 ACTIVE" "instance ring w-1 $net.1 200 ACTIVE" >"$work/other"
+spawn other python3 -B "$members" serve "$work/other"
+within 'the other half listens' has_line "$work/other.log" listening
+cluster "instance ring w-5 $net.5 200 ACTIVE"
+finds split-brain '^problem +split brain, 2 views' "$net.1" "$net.5"
+has_line "$work/out" 'restart one member' || fail 'a split ring is not told how to join'
+! has_line "$work/out" 'Do nothing' || fail 'a split ring is told to do nothing'
+printf '%s\n' "member w-5 $net.5" "instance ring w-1 $net.5 9 ACTIVE" >"$work/other"
+cluster
+finds fragments '^problem +2 separate clusters' "$net.1" "$net.5"
 
 # An old heartbeat does not always mean a dead instance.
 lag=300

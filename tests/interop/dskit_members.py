@@ -4,7 +4,7 @@
 #
 #   dskit_members.py serve FILE    answers state syncs. It reads FILE anew for each; its lines are
 #       member NAME IP [SECONDS by which its copy of the rings is old]
-#       instance RING NAME IP AGE STATE    with =AGE, the age counts from when FILE was written, and no heartbeat follows
+#       instance RING NAME IP AGE STATE [ZONE]    with =AGE, the age counts from when FILE was written, and no heartbeat follows
 #       damaged RING
 #       former NAME IP    a member that is still listed, but does not answer
 #       pause SECONDS     before it hangs up on a connection without dskit's first byte
@@ -37,9 +37,10 @@ def snappy(data):
     return varint(len(data)) + b"".join(bytes([4 * (len(piece) - 1)]) + piece for piece in pieces)
 
 
-def entry(name, ip, age, state, now=None):
+def entry(name, ip, age, state, now=None, zone="a"):
     heartbeat = b"\x10" + varint(int(now or time.time()) - age)
-    instance = sized(1, f"{ip}:9095".encode()) + heartbeat + bytes([0x18, STATES.index(state)]) + sized(6, b"\7\x80\1") + sized(7, b"a")
+    instance = sized(1, f"{ip}:9095".encode()) + heartbeat + bytes([0x18, STATES.index(state)]) + sized(6, b"\7\x80\1")
+    instance += sized(7, zone.encode())
     return sized(1, sized(1, name.encode()) + sized(2, instance))
 
 
@@ -56,9 +57,9 @@ def answer(path, ip):
     members = lines_of(path, "member") + lines_of(path, "former")
     lag = sum(int(member[2]) for member in members if member[1] == ip and member[2:])
     rings = {}
-    for ring, name, host, age, state in lines_of(path, "instance"):
+    for ring, name, host, age, state, *zone in lines_of(path, "instance"):
         now = os.path.getmtime(path) if age.startswith("=") else None
-        rings[ring] = rings.get(ring, b"") + entry(name, host, int(age.lstrip("=")) + lag * (host != ip), state, now)
+        rings[ring] = rings.get(ring, b"") + entry(name, host, int(age.lstrip("=")) + lag * (host != ip), state, now, *zone)
     pairs = [pair(ring, snappy(value)) for ring, value in rings.items()] + [pair(ring, b"\5?") for (ring,) in lines_of(path, "damaged")]
     state = b"".join(struct.pack(">I", len(one)) + one for one in pairs)
     nodes = (pack(Name=m[0].encode(), Addr=socket.inet_aton(m[1]), Port=7946, Incarnation=1, Vsn=b"\1\5\2\0\0\0") for m in members)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * What the rings of Loki, Mimir and Tempo show: unhealthy instances, members with stale copies, and products that have merged. An old
- * heartbeat can also mean a wrong clock or failing gossip, so these are ruled out first. See rings.h.
+ * What the rings of Loki, Mimir and Tempo show: unhealthy and inactive instances, members with stale copies, and products that have merged.
+ * An old heartbeat can also mean a wrong clock or failing gossip, so these are ruled out first. See rings.h.
  */
-#include "cli/doctor/rings.h"
+#include "cli/doctor/ring_states.h"
 #include "common/explain/incidents.h"
 
 /* Neither the period of the heartbeats nor their timeout is on the wire. */
@@ -133,8 +133,8 @@ static const char *remedy_for(const struct rings *rings, const struct ring_entry
         "Its process runs, so keep it in the ring. Read its log, and compare its clock with the others'. Restart it if it hangs.";
     static const char runs[] = "Read the instance's log, and compare its clock with the others'. Restart it if it hangs. If the member at "
                                "that address is another pod, the instance is gone: press Forget on the product's ring page.";
-    static const char gone[] = "Start the instance again; if it runs, check that it has joined and can reach the others. If it is gone for "
-                               "good, press Forget on the product's ring page.";
+    static const char gone[] = "Start the instance again. If it runs, the ring may be split: give doctor its address as a further seed. If "
+                               "it is gone for good, press Forget on the product's ring page.";
     if (rings_has_own_member(rings, e)) {
         return hangs;
     }
@@ -209,6 +209,53 @@ static void say_stale_copies(const struct judge *j, struct findings *f)
         json_object_set_new_nocheck(named, e->oldest_at, json_true());
     }
     json_decref(named);
+}
+
+/* ---- states ---- */
+
+static void say_ring_state(const struct ring_tally *t, struct findings *f)
+{
+    uint32_t all = t->inactive + t->in_state[DSKIT_ACTIVE];
+    if (ring_tally_is_fault(t)) {
+        findings_add(f, FINDING_PROBLEM, "ring-inactive",
+                     "Read the logs of these instances: LEAVING ones may hang in their shutdown, and the others in their start. Stop any "
+                     "rollout until they are ACTIVE again.",
+                     "%u of %u instances of the ring %s are not ACTIVE, so requests that need a quorum of them fail", t->inactive, all,
+                     t->ring);
+    } else {
+        findings_add(f, FINDING_NOTE, "ring-changing", "Nothing during a restart or while the ring is resized. If it lasts, read the log.",
+                     "%u of %u instances of the ring %s %s not ACTIVE", t->inactive, all, t->ring, t->inactive == 1 ? "is" : "are");
+    }
+}
+
+/* Instances with an old heartbeat have findings of their own. */
+static void say_states(const struct judge *j, struct findings *f)
+{
+    struct ring_states states = {0};
+    size_t *ring_of = must(calloc(j->rings->count + 1, sizeof *ring_of));
+    for (size_t i = 0; i < j->rings->count; i++) {
+        ring_of[i] = is_live(j, &j->rings->at[i]) ? ring_states_add(&states, &j->rings->at[i]) : SIZE_MAX;
+    }
+
+    size_t *finding_of = must(calloc(states.count + 1, sizeof *finding_of));
+    for (size_t ring = 0; ring < states.count; ring++) {
+        finding_of[ring] = f->count;
+        if (states.at[ring].inactive > 0) {
+            say_ring_state(&states.at[ring], f);
+        }
+    }
+
+    for (size_t i = 0; i < j->rings->count; i++) {
+        const struct dskit_instance *instance = &j->rings->at[i].instance;
+        if (ring_of[i] != SIZE_MAX && instance->state != DSKIT_ACTIVE) {
+            finding_show(&f->at[finding_of[ring_of[i]]], "%s is %s at %s%s%s", instance->name, dskit_state_text(instance->state),
+                         instance->address, instance->zone[0] != '\0' ? ", in zone " : "", instance->zone);
+        }
+    }
+
+    free(finding_of);
+    free(ring_of);
+    ring_states_deinit(&states);
 }
 
 /* ---- addresses ---- */
@@ -342,6 +389,7 @@ bool diagnosis_of_rings(const struct rings *rings, int64_t timeout_s, struct fin
     say_shared_addresses(&j, f);
     say_all_unhealthy(&j, f);
     say_stale_copies(&j, f);
+    say_states(&j, f);
     bool is_in_doubt = may_one_hang(&j);
     json_decref(j.votes);
     json_decref(j.steps);

@@ -16,6 +16,8 @@
     "its own label (first roll out memberlist.cluster_label_verification_disabled, then memberlist.cluster_label, and then switch "        \
     "verification on again)"
 
+#define GIVE_TLS(setting) "give it TLS (" setting "), unless nobody else can reach this network. But doctor cannot look through TLS."
+
 enum reach { WORDS, SENTENCE };
 
 /* The first row that fits counts. */
@@ -42,7 +44,8 @@ static const struct phrase {
     {"`hearsay join", OF(SERF), WORDS, "`serf join"},
     {"`hearsay join", OF(CONSUL), WORDS, "`consul join"},
     {"`hearsay join", OF(NOMAD), WORDS, "`nomad server join"},
-    {"`hearsay join", OF(DSKIT), SENTENCE, "Members join only when they start, unless memberlist.rejoin_interval is set."},
+    {"`hearsay join", OF(DSKIT), SENTENCE,
+     "Then restart one member, which joins both sides. Members join only when they start, unless memberlist.rejoin_interval is set."},
     {"--retry-join", OF(SERF) | OF(CONSUL), WORDS, "-retry-join"},
     {"--retry-join", OF(NOMAD), WORDS, "server_join"},
     {"--retry-join", OF(ALERTMANAGER), WORDS, "--cluster.peer"},
@@ -61,8 +64,8 @@ static const struct phrase {
     {"`hearsay keygen`", OF(SERF), WORDS, "`serf keygen`"},
     {"`hearsay keygen`", OF(CONSUL), WORDS, "`consul keygen`"},
     {"`hearsay keygen`", OF(NOMAD), WORDS, "`nomad operator gossip keyring generate`"},
-    {"set a key (`hearsay keygen`)", OF(ALERTMANAGER), WORDS, "give it TLS (--cluster.tls-config)"},
-    {"set a key (`hearsay keygen`)", OF(DSKIT), WORDS, "give it TLS (memberlist.tls_enabled)"},
+    {"set a key (`hearsay keygen`)", OF(ALERTMANAGER), SENTENCE, GIVE_TLS("--cluster.tls-config")},
+    {"set a key (`hearsay keygen`)", OF(DSKIT), SENTENCE, GIVE_TLS("memberlist.tls_enabled")},
     {"set a key (`hearsay keygen`)", OF(MEMBERLIST), WORDS, "set a key (SecretKey)"},
 
     {"its own label", SERFS, WORDS, "its own gossip key"},

@@ -7,6 +7,7 @@
 #include "cli/doctor/behind_hubs.h"
 #include "cli/doctor/diagnosis.h"
 #include "cli/doctor/look.h"
+#include "cli/doctor/ring_states.h"
 #include "cli/doctor/seeds.h"
 #include "cli/doctor/whereabouts.h"
 #include "cli/base/plain.h"
@@ -131,6 +132,9 @@ static void print_text(struct census *c, const struct findings *f, const json_t 
 {
     print_count(c);
     print_verdict(c, f, incidents);
+    if (findings_serious(f) == 0 && (c->rings.count > 0 || (c->is_dskit && census_views(c) > 0))) {
+        ring_states_print(&c->rings);
+    }
 
     for (enum severity severity = FINDING_PROBLEM; severity <= FINDING_NOTE; severity++) {
         for (size_t i = 0; i < json_array_size(incidents); i++) {
@@ -149,7 +153,7 @@ static void print_text(struct census *c, const struct findings *f, const json_t 
 static void print_json(struct census *c, const struct findings *f, const json_t *incidents)
 {
     char *list = json_dumps(incidents, JSON_COMPACT);
-    struct text looks = {0}, findings = {0};
+    struct text looks = {0}, findings = {0}, rings = {0};
     for (uint32_t i = 0; i < c->look_count; i++) {
         const struct inspection *it = &c->looks[i].inspection;
         const struct observation *o = &c->observations[i];
@@ -168,12 +172,14 @@ static void print_json(struct census *c, const struct findings *f, const json_t 
                          FIELD_IF(o->is_seen, field_bool("encrypted", o->facts.is_encrypted))));
     }
     findings_json(f, &findings);
+    ring_states_json(&c->rings, &rings);
     plain_print_json(
         FIELDS(field_exact("seconds", (double)c->took_us / 1e6), field_list("looked_at", &looks), field_list("findings", &findings),
-               field_json("incidents", list == NULL ? "[]" : list)),
+               field_json("incidents", list == NULL ? "[]" : list), FIELD_IF(rings.size > 0, field_list("rings", &rings))),
         2);
     text_deinit(&looks);
     text_deinit(&findings);
+    text_deinit(&rings);
     free(list);
 }
 

@@ -43,11 +43,14 @@ static void merge_instance(void *context, const struct dskit_instance *instance)
         return;
     }
 
+    entry->has_other_address |= entry->instance.heartbeat_s >= 0 && strcmp(entry->instance.address, instance->address) != 0;
+
     int64_t newer_s = instance->heartbeat_s - entry->instance.heartbeat_s;
     if (newer_s > 0 || (newer_s == 0 && instance->state == DSKIT_LEFT)) {
         memcpy(entry->ring, r->ring, sizeof entry->ring);
         entry->instance = *instance;
         entry->read_s = r->now_s;
+        snprintf(entry->newest_at, sizeof entry->newest_at, "%s", r->address);
     }
     if (instance->heartbeat_s < entry->oldest_s && instance->state != DSKIT_LEFT) {
         entry->oldest_s = instance->heartbeat_s;
@@ -144,6 +147,20 @@ bool rings_is_running(const struct rings *rings, const struct ring_entry *entry)
     char key[2 * DSKIT_TEXT];
     snprintf(key, sizeof key, "%s\n%.*s", entry->ring, (int)dskit_host_name(member).size, member);
     return json_object_get(rings->by_name, key) == NULL;
+}
+
+/* An instance's heartbeats reach only its own side of a split, so the other side has the oldest copy. */
+bool rings_are_shared(const struct rings *rings, const json_t *group, const json_t *other_group)
+{
+    for (size_t i = 0; i < rings->count; i++) {
+        const struct ring_entry *e = &rings->at[i];
+        bool is_on_both = (json_object_get(group, e->newest_at) != NULL && json_object_get(other_group, e->oldest_at) != NULL) ||
+                          (json_object_get(group, e->oldest_at) != NULL && json_object_get(other_group, e->newest_at) != NULL);
+        if (is_on_both && !e->has_other_address && rings_member(rings, e) != NULL) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void rings_print(const struct rings *rings)

@@ -22,6 +22,8 @@ struct ring_entry {
     int64_t earlier_s;              /* the newest heartbeat at an earlier look, or 0 */
     int64_t oldest_s;               /* the heartbeat of the oldest copy */
     char oldest_at[DSKIT_TEXT];     /* the address of the member that has it */
+    char newest_at[DSKIT_TEXT];     /* and of the one that has the newest */
+    bool has_other_address;         /* in some copy, so the name may belong to two instances */
 };
 
 /* Begins with zeros. */
@@ -51,13 +53,17 @@ static inline int64_t rings_age_s(const struct ring_entry *entry)
     return entry->read_s - entry->instance.heartbeat_s;
 }
 
+/* Do two groups of members have copies of one running instance? Then they belong to one installation. The keys of each JSON object are
+ * the addresses of a group. */
+bool rings_are_shared(const struct rings *rings, const json_t *group, const json_t *other_group);
+
 /* Prints a table of the instances that have not left, if there are any. */
 void rings_print(const struct rings *rings);
 /* Appends them as items of a JSON list. */
 void rings_json(const struct rings *rings, struct text *items);
 
-/* Finds unhealthy instances, shared addresses, members whose copies are stale, and merged products. With timeout_s 0, it estimates
- * the timeout of each instance. Returns true if an instance may hang, and a later look could tell. */
+/* Finds unhealthy and inactive instances, shared addresses, members whose copies are stale, and merged products. With timeout_s 0, it
+ * estimates the timeout of each instance. Returns true if an instance may hang, and a later look could tell. */
 bool diagnosis_of_rings(const struct rings *rings, int64_t timeout_s, struct findings *f);
 
 /* The time between two looks. With the default timeout it outlasts Mimir's default period of 15 s. */

@@ -10,8 +10,6 @@
 #include "cli/base/wrap.h"
 #include "common/explain/line.h"
 
-#define NAMES_SHOWN 3
-
 const char *problem_tame(const char *text, char out[PROBLEM_TEXT])
 {
     plain_into(out, PROBLEM_TEXT, bytes_of_string(text));
@@ -29,11 +27,11 @@ const char *problem_tame_string(const json_t *string, char out[PROBLEM_TEXT])
 const char *problem_names(const char *const *names, long long count, char out[PROBLEM_TEXT])
 {
     struct line line = line_of(out, PROBLEM_TEXT);
-    for (size_t i = 0; i < NAMES_SHOWN && names[i] != NULL; i++) {
+    for (size_t i = 0; i < PROBLEM_NAMES_SHOWN && names[i] != NULL; i++) {
         line_say(&line, "%s%s", i == 0 ? "" : ", ", names[i]);
     }
-    if (count > NAMES_SHOWN) {
-        line_say(&line, " and %lld more", count - NAMES_SHOWN);
+    if (count > PROBLEM_NAMES_SHOWN) {
+        line_say(&line, " and %lld more", count - PROBLEM_NAMES_SHOWN);
     }
     plain_tame(out);
     return out;
@@ -41,8 +39,8 @@ const char *problem_names(const char *const *names, long long count, char out[PR
 
 const char *problem_nodes(const json_t *problem, char out[PROBLEM_TEXT])
 {
-    const char *names[NAMES_SHOWN];
-    for (size_t i = 0; i < NAMES_SHOWN; i++) {
+    const char *names[PROBLEM_NAMES_SHOWN];
+    for (size_t i = 0; i < PROBLEM_NAMES_SHOWN; i++) {
         names[i] = json_string_value(json_array_get(json_object_get(problem, "nodes"), i));
     }
     return problem_names(names, json_integer_value(json_object_get(problem, "node_count")), out);

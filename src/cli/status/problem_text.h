@@ -8,6 +8,7 @@
 #include <jansson.h>
 
 #define PROBLEM_TEXT 1024
+#define PROBLEM_NAMES_SHOWN 3
 
 /* A copy that is safe for a terminal; "" for NULL. Returns out. */
 const char *problem_tame(const char *text, char out[PROBLEM_TEXT]);
