@@ -15,7 +15,7 @@ from unittest import mock
 import hearsay
 from hearsay import EventType, native
 from hearsay.native import library
-from test_hearsay import PATIENCE
+from test_hearsay import PATIENCE, until
 
 
 class NodeTest(unittest.TestCase):
@@ -93,7 +93,7 @@ class End(NodeTest):
 
             with self.assertLogs("hearsay") as logs:
                 job.close(timeout=timeout)
-                list(job)
+                until(lambda: timeout != 0 or bool(logs.output))  # any other close() returns after its warning
             self.assertEqual(len(logs.output), 1)
             self.assertIn("no member has confirmed the last writes", logs.output[0])
 

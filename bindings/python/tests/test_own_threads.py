@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Finalizers and log filters can run on a node's own threads, where a wait for the node would never end."""
+"""Finalizers can run on a node's own threads, where a wait for the node would never end. Log filters and handlers must not run there."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import faulthandler
 import gc
 import logging
 import queue
+import socket
 import threading
 import unittest
 from typing import Any, Callable
@@ -176,6 +177,59 @@ class Filters(OwnThreadTest):
         self.assertIn("b has not reached a seed yet", str(error))
         self.assertIsInstance(error.__cause__, ZeroDivisionError)
         self.assertEqual(len(node.members()), 1)
+
+
+class Handlers(OwnThreadTest):
+    def handle_with(self, emit: Callable[[logging.LogRecord], object]) -> None:
+        handler = logging.Handler()
+        setattr(handler, "emit", emit)
+        logging.getLogger().addHandler(handler)
+        self.addCleanup(logging.getLogger().removeHandler, handler)
+
+    def test_a_handler_gets_its_reply_while_a_warning_waits_for_its_lock(self) -> None:
+        has_warned, counts = threading.Event(), []
+
+        def note_warning(_: logging.LogRecord) -> bool:
+            has_warned.set()
+            return True
+
+        def emit(record: logging.LogRecord) -> None:
+            seed.close()
+            has_warned.wait()
+            counts.append((record.name, len(node.members())))
+
+        seed = socket.create_server(("127.0.0.1", 0))
+        node = self.start("b", seeds=f"127.0.0.1:{seed.getsockname()[1]}", stream_timeout_ms=600000)
+        self.handle_with(emit)
+        logging.getLogger("hearsay").addFilter(note_warning)
+        self.addCleanup(logging.getLogger("hearsay").removeFilter, note_warning)
+
+        logging.getLogger("program").warning("hello")
+        until(lambda: counts == [("program", 1), ("hearsay", 1)])
+
+    def start_with_an_unconfirmed_write(self) -> hearsay.Node:
+        job = self.start("job", store=True, broadcast_timeout_ms=500)
+        job.join(self.start("keeper", store=True, store_value_max=1).address)
+        job.store["key"] = b"too large"
+        return job
+
+    def test_a_handler_may_call_the_node_about_the_warning_of_close(self) -> None:
+        job, counts = self.start_with_an_unconfirmed_write(), []
+        self.handle_with(lambda _: counts.append(len(job.members())))
+        job.close()
+        self.assertEqual(counts, [2])
+
+    def test_a_handler_may_close_the_node(self) -> None:
+        job, names = self.start_with_an_unconfirmed_write(), []
+
+        def emit(record: logging.LogRecord) -> None:
+            if record.name == "program":
+                job.close()
+            names.append(record.name)
+
+        self.handle_with(emit)
+        logging.getLogger("program").critical("the end")
+        self.assertEqual(names, ["hearsay", "program"])
 
 
 if __name__ == "__main__":
