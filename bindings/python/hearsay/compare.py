@@ -12,7 +12,7 @@ import weakref
 from collections.abc import Iterable, Iterator
 from typing import Callable
 
-from .arguments import as_bytes, as_truth
+from .arguments import as_bytes, as_flag, or_default
 from .errors import Error
 from .native import Bytes, bytes_of, library
 from .native_repair import LAST_POSITION, Row, Step, check, listed_row, range_of, unsigned
@@ -39,11 +39,12 @@ def fingerprint(secret: bytes, *fields: bytes) -> int:
 class Sums:
     """Sums of the rows at the positions from first to last, or those that save() returned. Any thread may use them."""
 
-    def __init__(self, first: int = 0, last: int = LAST_POSITION, *, expected_rows: int = 0, saved: bytes | None = None) -> None:
+    def __init__(self, first: int | None = 0, last: int | None = LAST_POSITION, *, expected_rows: int | None = 0, saved: bytes | None = None) -> None:
         self._lock = threading.Lock()
         self._sums = c.c_void_p()
         if saved is None:
-            check(library.hearsay_sums_create(range_of(first, last), unsigned("expected_rows", expected_rows), None, c.byref(self._sums)))
+            rows = unsigned("expected_rows", or_default(expected_rows, 0))
+            check(library.hearsay_sums_create(range_of(first, last), rows, None, c.byref(self._sums)))
         else:
             saved = as_bytes("saved", saved)
             check(library.hearsay_sums_load(saved, len(saved), None, c.byref(self._sums)))
@@ -79,14 +80,14 @@ class Sums:
         receive: Callable[[int], bytes],
         *,
         is_first: bool,
-        first: int = 0,
-        last: int = LAST_POSITION,
+        first: int | None = 0,
+        last: int | None = LAST_POSITION,
     ) -> Iterator[tuple[int, Difference]]:
         """Yields the positions that differ. Both sides iterate to the end, and exactly one is the first.
 
         list_rows is as Table.list. send and receive are as sendall and recv of a socket.
         """
-        is_first = as_truth("is_first", is_first)
+        is_first = as_flag("is_first", is_first, None)
         comparison, step = c.c_void_p(), Step()
         with self._lock:
             check(library.hearsay_comparison_create(self._sums, range_of(first, last), is_first, secrets.randbits(32), c.byref(comparison)))

@@ -9,8 +9,8 @@ import pathlib
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Optional, Union
 
-from .arguments import as_bytes, as_flag, check_has, encode_tags, warn
-from .errors import Error, WrongType
+from .arguments import as_bytes, as_flag, check_has, encode_tags
+from .errors import Error, WrongType, WrongValue
 from .events import Event, EventType
 
 if TYPE_CHECKING:
@@ -41,7 +41,7 @@ class Items:
         path: Union[str, os.PathLike[str]],
         name: Optional[str] = None,
         *,
-        keep: bool = False,
+        keep: Optional[bool] = False,
         tags: Optional[Mapping[str, str]] = None,
     ) -> Event:
         """Sends a file of up to 1 GiB. Every node with `items_dir` gets an ITEM. Returns this node's ITEM when its copy is on disk.
@@ -66,10 +66,8 @@ class Items:
     def judge(self, event: Event, valid: bool) -> bool:
         """With `judge_events`, decides whether an ITEM_CHECK or a LARGE_EVENT is passed on. Returns False if it waits for no verdict."""
         check_has("event", "an Event", event, "type")
-        if valid is None:  # a validator that returns nothing has not decided
-            raise WrongType.of("valid", "a bool", valid)
+        valid = as_flag("valid", valid, None)  # a validator that returns nothing has not decided
 
-        valid = as_flag("valid", valid)
         if event.type == EventType.LARGE_EVENT:
             return bool(self._node._channel.ask("judge_event", numbers=[event.change, valid]))
         return bool(self._node._channel.ask("judge_item", [_encode("item", event.item or "")], [valid]))
@@ -80,10 +78,10 @@ class Items:
         The node repeats the ITEM after each start until it is installed.
         """
         check_has("event", "an Event", event, "item")
-        if failure and not isinstance(failure, str):
+        if failure is not None and not isinstance(failure, str):
             raise WrongType.of("failure", "a str", failure)
-        if failure is not None and not failure:
-            warn("an empty or false failure still reports a failure; pass None for a success")
+        if failure == "":
+            raise WrongValue("failure is empty; pass the cause, or None for a success")
 
         line = " | ".join((failure or "").splitlines())
         if len(line) > 220:  # the cause stands at the beginning or at the end

@@ -9,7 +9,7 @@ import time
 from typing import TYPE_CHECKING, Optional
 
 from . import native
-from .arguments import as_bytes, as_span, as_truth
+from .arguments import as_bytes, as_flag, as_span
 from .errors import Busy, Closed, Error
 from .events import Event, EventType
 from .inbox import Result
@@ -51,11 +51,12 @@ class Messages:
         self._report_at = 0.0
         self._lock = threading.RLock()
 
-    def send(self, member: str, payload: bytes, reliable: bool) -> Steps[Delivery]:
+    def send(self, member: str, payload: bytes, reliable: Optional[bool]) -> Steps[Delivery]:
         texts = [native.name_of(member, "member"), as_bytes("payload", payload)]
         delivery, channel = Delivery(), self._node._channel
         delivery._end = Result(channel.check_wait)
-        if not as_truth("reliable", reliable):
+        reliable = as_flag("reliable", reliable, True)
+        if not reliable:
             yield channel.post("send_best_effort", texts)
             delivery._finish(False, "nobody confirms a best-effort message")
         while reliable:

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import ctypes as c
 
-from .arguments import as_int
+from .arguments import as_int, or_default
 from .errors import Error
 from .native import Bytes, library
 
@@ -97,8 +97,8 @@ def unsigned(name: str, value: int, bits: int = 64) -> int:
     return value
 
 
-def range_of(first: int, last: int) -> Range:
-    return Range(unsigned("first", first), unsigned("last", last))
+def range_of(first: int | None, last: int | None) -> Range:
+    return Range(unsigned("first", or_default(first, 0)), unsigned("last", or_default(last, LAST_POSITION)))
 
 
 def listed_row(position: int, fingerprint: int) -> Row:
