@@ -43,12 +43,22 @@ class Start(NodeTest):
             with mock.patch("hearsay.node.open", mock.mock_open(read_data=hosts), create=True):
                 with mock.patch.object(os, "uname", return_value=mock.Mock(nodename=own_name)):
                     with mock.patch("hearsay.node.create_settings", side_effect=InterruptedError) as create:
-                        self.assertRaises(InterruptedError, hearsay.Node, "a", advertise="none")
+                        self.assertRaises(InterruptedError, hearsay.Node, "a", advertise="none", keys=[bytes(16)])
             return create.call_args.args[0]["bind"]
 
         self.assertEqual(default_bind("127.0.0.1 localhost # none other\n", "web"), "0.0.0.0")
         self.assertEqual(default_bind("127.0.0.1 localhost none\n", "web"), "127.0.0.1")
         self.assertEqual(default_bind("", "none"), "127.0.0.1")
+
+    def test_a_node_without_a_key_leaves_loopback_only_if_it_is_told_to(self) -> None:
+        for advertise in "none", "192.0.2.1":
+            self.assertRaisesRegex(hearsay.Error, "needs a key; pass keys, or bind=", hearsay.Node, "a", advertise=advertise)
+        self.assertEqual(self.start("a", advertise="192.0.2.1:7946").address, "192.0.2.1:7946")
+
+    def test_a_failed_join_names_what_a_node_on_loopback_lacks(self) -> None:
+        remedy = 'listens on loopback .* give it bind="0.0.0.0"'
+        self.assertRaisesRegex(hearsay.Error, remedy + " and the keys", self.start("a").join, "not an address:")
+        self.assertRaisesRegex(hearsay.Error, remedy + ":", self.start("b", keys=[bytes(16)]).join, "not an address:")
 
 
 class End(NodeTest):
