@@ -25,7 +25,7 @@ node = hearsay.Node("python", bind=sys.argv[1], store=True, reconnect_timeout_ms
 for line in sys.stdin:
     try:
         print(eval(line), flush=True)
-    except KeyError as error:
+    except (KeyError, hearsay.Incomplete) as error:
         print(type(error).__name__, flush=True)
 """
 

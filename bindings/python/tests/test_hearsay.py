@@ -249,9 +249,8 @@ class Interpreter(unittest.TestCase):
         self.node.store.update({f"k{i}": b"old" for i in range(200)})
         with hearsay.Node("full", bind="127.0.0.1:0", store=True, store_value_max=1, leave_propagate_ms=0) as lacking:
             lacking.join(self.address)
-            self.assertRaisesRegex(hearsay.Incomplete, "wait_complete", lambda: lacking.store["k1"])
+            self.assertRaisesRegex(hearsay.Incomplete, "wait_complete", lacking.store.get, "k1")
             self.assertRaises(TimeoutError, lacking.store.wait_complete, 0.1)
-            self.assertIsNone(lacking.store.get("k1"))
         with hearsay.Node("new", bind="127.0.0.1:0", store=True, leave_propagate_ms=0) as new:
             new.join(self.address)
             new.store.wait_complete(PATIENCE)
