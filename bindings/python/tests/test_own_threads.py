@@ -187,7 +187,8 @@ class Handlers(OwnThreadTest):
         self.addCleanup(logging.getLogger().removeHandler, handler)
 
     def test_a_handler_gets_its_reply_while_a_warning_waits_for_its_lock(self) -> None:
-        has_warned, counts = threading.Event(), []
+        has_warned = threading.Event()
+        counts: list[tuple[str, int]] = []
 
         def note_warning(_: logging.LogRecord) -> bool:
             has_warned.set()
