@@ -11,36 +11,49 @@ from collections.abc import Iterator
 from typing import Optional
 
 
-def log_in_background(level: int, text: str, *values: object, cause: Optional[BaseException] = None) -> None:
-    """Logs on a new thread, which may wait for a handler and for the node. Python waits for it before it exits."""
+def _log(thread: str, level: int, text: str, cause: Optional[BaseException] = None) -> None:
+    """The record names the thread on which the message arose, and so its node."""
+    logger = logging.getLogger("hearsay")
+    if logger.isEnabledFor(level):
+        exc_info = None if cause is None else (type(cause), cause, cause.__traceback__)
+        record = logger.makeRecord(logger.name, level, __file__, 0, text, (), exc_info)
+        record.threadName = thread
+        logger.handle(record)
 
+
+def _log_on_new_thread(thread: str, level: int, text: str, cause: Optional[BaseException] = None) -> None:
     def log() -> None:
         try:
-            logging.getLogger("hearsay").log(level, text, *values, exc_info=cause)
+            _log(thread, level, text, cause)
         except Exception as error:  # Python prints this, so the message is not lost
-            raise RuntimeError(f"a log filter or handler has failed on this message: {text % values}") from error
+            raise RuntimeError(f"a log filter or handler has failed on this message: {text}") from error
 
     with contextlib.suppress(RuntimeError):  # Python may start no more threads while it shuts down
-        threading.Thread(target=log, name=threading.current_thread().name, daemon=False).start()
+        threading.Thread(target=log, name=thread, daemon=False).start()
+
+
+def log_in_background(level: int, text: str, cause: Optional[BaseException] = None) -> None:
+    """Logs on a new thread, which may wait for a handler and for the node. Python waits for it before it exits."""
+    _log_on_new_thread(threading.current_thread().name, level, text, cause)
 
 
 class LeaveWarnings:
     """The program may end as soon as close() returns, so a thread that waits in close() logs these itself."""
 
     def __init__(self) -> None:
-        self._texts: collections.deque[str] = collections.deque()
+        self._waiting: collections.deque[tuple[str, int, str]] = collections.deque()  # arguments of _log
         self._closers: list[None] = []  # a counter that needs no lock
 
-    def _take_all(self) -> Iterator[str]:
+    def _take_all(self) -> Iterator[tuple[str, int, str]]:
         with contextlib.suppress(IndexError):
             while True:
-                yield self._texts.popleft()
+                yield self._waiting.popleft()
 
     def add(self, text: str) -> None:
-        self._texts.append(text)
+        self._waiting.append((threading.current_thread().name, logging.WARNING, text))
         if not self._closers:
-            for each in self._take_all():
-                log_in_background(logging.WARNING, each)
+            for warning in self._take_all():
+                _log_on_new_thread(*warning)
 
     @contextlib.contextmanager
     def logged_here(self) -> Iterator[None]:
@@ -50,8 +63,8 @@ class LeaveWarnings:
             yield
         finally:
             self._closers.pop()
-            for text in self._take_all():
+            for warning in self._take_all():
                 try:
-                    logging.getLogger("hearsay").warning(text)
+                    _log(*warning)
                 except Exception:  # a broken filter must not interrupt close(); the other thread reports it
-                    log_in_background(logging.WARNING, text)
+                    _log_on_new_thread(*warning)

@@ -64,7 +64,7 @@ class Start(NodeTest):
 class End(NodeTest):
     def test_a_short_job_hands_over_its_write(self) -> None:
         keeper = self.start("keeper", store=True)
-        with mock.patch.object(logging.getLogger("hearsay"), "warning") as warning:
+        with mock.patch.object(logging.getLogger("hearsay"), "handle") as warning:
             for name in "abc":
                 with self.start(name, store=True, store_eager=False, seeds=keeper.address) as job:
                     job.store[name] = b"done"
@@ -75,7 +75,7 @@ class End(NodeTest):
         for timeout in 0, PATIENCE:
             node = self.start("alone", store=True)
             node.store["key"] = b"value"
-            with mock.patch.object(logging.getLogger("hearsay"), "warning") as warning:
+            with mock.patch.object(logging.getLogger("hearsay"), "handle") as warning:
                 node.close(timeout=timeout)
                 list(node)  # ends when the node has stopped
             warning.assert_not_called()
@@ -106,6 +106,7 @@ class End(NodeTest):
                 until(lambda: timeout != 0 or bool(logs.output))  # any other close() returns after its warning
             self.assertEqual(len(logs.output), 1)
             self.assertIn("no member has confirmed the last writes", logs.output[0])
+            self.assertEqual(logs.records[0].threadName, f"hearsay {job.name}")
 
 
 class Library(NodeTest):
