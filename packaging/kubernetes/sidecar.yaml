@@ -43,6 +43,7 @@ spec:
             - --config-dir=/etc/hearsay
             - --auto-reload
             - --encrypt=@/run/secrets/hearsay/key
+            - --trusted-user=all # only this pod reaches the agent, and your application may run as any user
             - --tag=role=web
           env:
             - name: POD_IP

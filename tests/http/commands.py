@@ -49,11 +49,11 @@ def commands_without_a_token_must_not_widen_access(stage):
         return subprocess.run([sys.argv[1], *command, file], capture_output=True, text=True, timeout=60)
 
     done = run(["agent", "--config-file"], rpc_auth="rpc")
-    assert done.returncode == 1 and "lack the RPC token" in done.stderr and "--http-token" in done.stderr, done
+    assert done.returncode == 1 and "needs a token when RPC has one" in done.stderr and "--http-token" in done.stderr, done
 
     # TLS alone is enough for such an address otherwise. The files are read only after this check.
     beyond = {"http_addr": "0.0.0.0", "http_tls_cert": "http.crt", "http_tls_key": "http.key"}
-    assert "--http-commands would let anybody" in run(["validate"], **beyond).stderr
+    assert "needs a token beyond loopback" in run(["validate"], **beyond).stderr
     assert "--http-commands" not in run(["validate"], **beyond, http_commands=False).stderr
 
     for token in {"http_token": "t"}, {"http_read_token": "t"}, {"http_tokens": scoped(t=[])}:

@@ -1,8 +1,8 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# The agent on hosts that lack a hardware clock, fallocate, sock_diag or a large shell: small_hosts.py PROGRAM [TEST…]
-# $NO_NETLINK is the program of tests/embed/no_netlink.c. Each test has mounts and a network of its own.
+# The agent on hosts that lack a hardware clock, fallocate or a large shell: small_hosts.py PROGRAM [TEST…]
+# Each test has mounts and a network of its own.
 import json
 import os
 import shutil
@@ -19,7 +19,6 @@ from stage import Agent, Stage, play_side_by_side, skip, throughout, within
 from wrong_clock import clock
 
 HERE = Path(__file__).resolve().parent
-KEY = "A" * 22 + "=="
 SAMPLE_BOOT_ID = "6f1d3c52-8a0e-4b7d-9c44-2e5b7a91d0f3"
 
 
@@ -128,18 +127,6 @@ def under_busybox_the_timeout_ends_an_orphan_and_spares_its_daemon(stage: Stage)
     throughout(3, "the daemon runs", lambda: runs(work / "daemon.pid"), pause_s=0.5)
 
 
-def without_sock_diag_root_is_told_to_use_a_token(stage: Stage) -> None:
-    program = wrapper(stage, os.environ["NO_NETLINK"])
-    a = Agent(stage, "a", 1, "--encrypt", KEY).start(program)
-    for refusal in a.call("keys", "--list"), a.call("doctor"):
-        assert refusal.returncode != 0 and "sock_diag" in refusal.stderr and "a token" in refusal.stderr, refusal
-        assert "sudo" not in refusal.stderr, refusal
-
-    os.environ["HEARSAY_RPC_AUTH"] = "token"
-    b = Agent(stage, "b", 2, "--encrypt", KEY, "--rpc-auth", "token").start(program)
-    assert KEY in b.run("keys", "--list")
-
-
 if not shutil.which("busybox"):
     skip("busybox is not installed")
 enter("unshare --time true")
@@ -151,5 +138,4 @@ play_side_by_side([
     the_stored_sample_counts_only_in_its_boot,
     an_item_arrives_without_fallocate,
     under_busybox_the_timeout_ends_an_orphan_and_spares_its_daemon,
-    without_sock_diag_root_is_told_to_use_a_token,
 ])

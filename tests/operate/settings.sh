@@ -77,7 +77,7 @@ has_tags a=1,b=1 || fail 'a damaged file costs the configured tags'
 need openssl
 openssl req -x509 -newkey ed25519 -nodes -keyout "$work/key" -out "$work/crt" -subj /CN=n2 2>/dev/null
 echo "{\"encrypt_key\": \"$("$HEARSAY" keygen)\"}" >"$work/key.json"
-start n2 2 --config-file "$work/key.json" --rpc-addr 0.0.0.0:7374 --rpc-open --http-addr 0.0.0.0:7443 --http-tls-cert "$work/crt" --http-tls-key "$work/key"
+start n2 2 --config-file "$work/key.json" --rpc-addr 0.0.0.0:7374 --rpc-open --trusted-user all --http-addr 0.0.0.0:7443 --http-tls-cert "$work/crt" --http-tls-key "$work/key"
 for problem in http-open rpc-open 'key.json holds a secret'; do
     within "$problem is listed" asks 200 "$problem" -k "https://$net.2:7443/v1/problems"
 done

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * RPC and the other users of this host. With a token, the agent tells its own scripts which file holds it, so that their commands work
- * without a flag (cli/base/credential.h). Without one, it says once that every user can run handlers and send files.
+ * without a flag (cli/base/credential.h). Without one, agent/access/caller.h decides what a user may do.
  */
 #ifndef HEARSAY_AGENT_PROCESS_LOCAL_USERS_H
 #define HEARSAY_AGENT_PROCESS_LOCAL_USERS_H
@@ -11,7 +11,6 @@
 struct local_users {
     struct agent *agent;
     struct hearsay_address rpc;
-    bool has_warned;
 };
 
 /* Call it before the first script starts. rpc is the address that the agent listens on. */

@@ -4,6 +4,7 @@
  */
 #include "agent/rpc/requests.h"
 
+#include "agent/access/caller.h"
 #include "agent/config/config.h"
 #include "agent/config/secret.h"
 #include "core/turn/hub_view.h"
@@ -52,11 +53,6 @@ static void reply(const struct op *op, struct op_result result)
     text_deinit(&unkept);
 }
 
-static const char *refusal_of(const struct session *session)
-{
-    return session->keys_refusal == NULL ? NULL : session->keys_refusal(session);
-}
-
 bool keys_ask(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     struct hearsay_bytes base64 = {NULL, 0};
@@ -64,9 +60,9 @@ bool keys_ask(struct session *session, uint64_t seq, struct hearsay_bytes body)
         return false;
     }
     struct op *op = session_op(session, seq, reply);
-    const char *refusal = refusal_of(session);
-    if (refusal != NULL) {
-        op_finish(op, OP_ERROR(OP_FORBIDDEN, refusal));
+    char reason[CALLER_REASON_SIZE];
+    if (observers_withhold_keys(session)) {
+        op_finish(op, OP_ERROR(OP_FORBIDDEN, caller_explain_keys(session->peer, reason)));
     } else {
         ops_ask_keys((enum hearsay_key_wish)session->variant, base64, op);
     }
@@ -105,7 +101,7 @@ void keys_seeds(struct session *session, uint64_t seq)
     uint8_t room[HEARSAY_KEYS_MAX * 48];
     struct writer keys = writer_of(room, sizeof room);
     size_t key_count = 0;
-    bool is_encrypted = hearsay_key_at(agent->node, 0, &key), may_have = refusal_of(session) == NULL;
+    bool is_encrypted = hearsay_key_at(agent->node, 0, &key), may_have = !observers_withhold_keys(session);
     for (; may_have && hearsay_key_at(agent->node, key_count, &key); key_count++) {
         fields_write(&keys, FIELDS(field_bin("Key", bytes_of(key.bytes, key.size))));
     }

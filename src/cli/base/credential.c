@@ -5,7 +5,7 @@
  */
 #include "cli/base/credential.h"
 
-#include "agent/rpc/peer.h"
+#include "agent/access/peer.h"
 #include "common/address.h"
 #include "common/input/secret.h"
 

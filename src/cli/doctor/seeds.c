@@ -104,7 +104,7 @@ static bool take_answer(struct seeds *seeds, struct hearsay_bytes answer)
     }
     if (is_encrypted && look_keys.count == 0) {
         const char *remedy =
-            geteuid() == 0 ? "this kernel does not tell who has connected (sock_diag), so give the agent a token" : "use sudo";
+            geteuid() == 0 ? "it cannot tell who has connected, so give it a token" : "use sudo";
         return COMMAND_FAIL_FALSE("the agent tells its keys only to root and to its own user: %s, or give --encrypt @FILE", remedy);
     }
     whereabouts_hurry();

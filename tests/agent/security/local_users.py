@@ -13,7 +13,6 @@ from clients import HANDSHAKE, RPC, read_until, rpc, send
 from stage import NET, Agent, play, within
 
 PROGRAM = os.path.realpath(sys.argv[1])
-WARNING = "RPC has no token"
 
 
 class Locked(Agent):
@@ -46,23 +45,6 @@ def scripts_reach_their_own_agent_only(stage):
         token.write_text("second-s3cret\n")
         a.process.send_signal(signal.SIGHUP)
         within("the new token is in use", lambda: a.call("info").returncode == 0)
-    assert WARNING not in a.log.read_text()
-
-
-def an_open_agent_says_so_once(stage):
-    file = stage.work / "a.json"
-    file.write_text("{}")
-    a = Agent(stage, "a", 1, "--config-file", str(file)).start()
-    assert WARNING not in a.log.read_text()
-
-    file.write_text(json.dumps({"event_handlers": ["user:deploy=true"]}))
-    a.run("reload")
-    a.run("reload")
-    b = Agent(stage, "b", 2, "--items-dir", str(stage.work / "items")).start()
-    for agent in (a, b):
-        within(f"{agent.name} says so", lambda: WARNING in agent.log.read_text())
-        agent.stop()
-        assert agent.log.read_text().count(WARNING) == 1
 
 
 def new_files_with_values_are_closed_to_others(stage):
@@ -95,5 +77,4 @@ def the_log_of_a_join_has_no_secret(stage):
     assert a.log.read_text().count("agent: joining") == 3 and "s3cret" not in a.log.read_text()
 
 
-play([scripts_reach_their_own_agent_only, an_open_agent_says_so_once, new_files_with_values_are_closed_to_others,
-      the_log_of_a_join_has_no_secret])
+play([scripts_reach_their_own_agent_only, new_files_with_values_are_closed_to_others, the_log_of_a_join_has_no_secret])

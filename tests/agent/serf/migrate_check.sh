@@ -16,6 +16,10 @@ check() { # CODE FILE…
 echo '{"node_name": "n1", "Bind": "127.0.0.1", "tags": {"role": "web"}, "retry_join": ["10.0.0.1"]}' >"$work/same.json"
 check 0 "$work/same.json"
 grep -qx 'Nothing differs.' "$work/out" || fail "nothing differs: $(cat "$work/out")"
+grep -q -- --trusted-user "$work/err" || fail "other users are not mentioned: $(cat "$work/err")"
+echo '{"trusted_users": ["all"]}' >"$work/trusting.json"
+check 0 "$work/same.json" "$work/trusting.json"
+grep -q -- --trusted-user "$work/err" && fail "other users are mentioned although all are trusted"
 check 0 - <"$work/same.json"
 echo '{"discover": "prod", "mdns": {"disable_ipv6": true}, "reconnect_interval": "30s", "validate_node_names": true, "msgpack_use_new_time_format": true}' \
     >"$work/same-too.json"

@@ -2,7 +2,7 @@
  *
  * See refusals.h.
  */
-#include "agent/web/refusals.h"
+#include "agent/access/refusals.h"
 
 #include "core/base/bytes.h"
 
@@ -12,7 +12,8 @@ static void end_period(void *part)
 {
     struct refusals *refusals = part;
     if (refusals->omitted > 0) {
-        log_put(LOG_INFO, "agent: further HTTP requests refused in the last minute: %llu", (unsigned long long)refusals->omitted);
+        log_put(LOG_INFO, "agent: further %s requests refused in the last minute: %llu", refusals->protocol,
+                (unsigned long long)refusals->omitted);
     }
     *refusals = (struct refusals){0};
 }
@@ -27,7 +28,7 @@ static bool was_logged(const struct refusals *refusals, uint64_t hash)
     return false;
 }
 
-void refusals_log(struct refusals *refusals, struct agent *agent, enum log_level level, const char *line)
+void refusals_log(struct refusals *refusals, struct agent *agent, const char *protocol, enum log_level level, const char *line)
 {
     uint64_t hash = bytes_hash(bytes_of_string(line), 0);
     if (refusals->count == REFUSAL_LINES || was_logged(refusals, hash)) {
@@ -36,6 +37,7 @@ void refusals_log(struct refusals *refusals, struct agent *agent, enum log_level
     }
 
     if (refusals->count == 0) {
+        refusals->protocol = protocol;
         agent_later(agent, PERIOD_MS, end_period, refusals);
     }
     refusals->logged[refusals->count++] = hash;
