@@ -11,6 +11,7 @@
 #define OPEN_REQUESTS                                                                                                                      \
     "handshake,auth,stop,members,members-filtered,stats,get-coordinate,health,problems,why,seeds,tags-kept,kv-status,service-list,"        \
     "service-watch,service-checks"
+#define KEY_REQUESTS "install-key,use-key,remove-key,list-keys" /* they ask observers_withhold_keys, which is stricter */
 #define OPEN_DOCUMENTS "status,problems,members,store,services,metrics"
 
 static bool streams_only_members(struct hearsay_bytes body)
@@ -46,13 +47,13 @@ static bool wants_open_document(struct hearsay_bytes body)
 
 static bool only_observes(const struct request_kind *kind, struct hearsay_bytes body)
 {
-    if (kind->run == records_stream) {
+    if (strcmp(kind->name, "stream") == 0) {
         return streams_only_members(body);
     }
-    if (kind->run == session_query) {
+    if (strcmp(kind->name, "query") == 0) {
         return asks_why(body);
     }
-    if (kind->run == reports_document) {
+    if (strcmp(kind->name, "document") == 0) {
         return wants_open_document(body);
     }
     return lists_has_name(OPEN_REQUESTS, bytes_of_string(kind->name));
@@ -76,7 +77,7 @@ bool observers_refuse(struct session *session, const struct request_kind *kind, 
     if (!observers_include(session) || only_observes(kind, body)) {
         return false;
     }
-    if (kind->run == keys_ask) { /* it asks observers_withhold_keys, which is stricter */
+    if (lists_has_name(KEY_REQUESTS, bytes_of_string(kind->name))) {
         return false;
     }
 

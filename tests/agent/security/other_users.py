@@ -16,6 +16,7 @@ from pathlib import Path
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from clients import CONSUL, HANDSHAKE, IP, OWN, RPC, pack, read_until, rpc
+from firewall import add_rules
 from own_host import enter
 from stage import PATIENCE_S, Agent, call, need, play_side_by_side, within
 
@@ -233,7 +234,7 @@ def a_client_behind_address_translation_is_not_taken_for_a_listener(stage):
     need("nft")
     start(stage)
     stage.enter_context(socket.create_server(("127.0.0.9", 7000)))
-    assert call(["nft", f"table ip nat {{ chain out {{ type nat hook postrouting priority 100; tcp dport {OWN} snat to 127.0.0.9:7000; }}; }}"]).returncode == 0
+    add_rules("postrouting", f"tcp dport {OWN} snat to 127.0.0.9:7000", kind="nat", table="ip translated")
     status, said = ask_http(connect(stage, OTHER, OWN), "PUT", "/v1/kv/a")
     assert status == 403 and "address translation" in said and "token" in said and "sudo" not in said, said
 
