@@ -5,6 +5,7 @@
 #include "agent/access/peer.h"
 
 #include "agent/access/socket_owner.h"
+#include "agent/base/tcp_facts.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -179,4 +180,11 @@ bool peer_find_user(int fd, uid_t *user)
 
     *user = owner.user;
     return true;
+}
+
+/* ---- progress ---- */
+
+uint64_t peer_bytes_taken(int fd)
+{
+    return tcp_facts_of(fd).acked - socket_owner_unread(fd);
 }

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * Which local user holds the other end of a TCP connection. The kernel knows (sock_diag(7)), as identd asks it; nothing is asked of the
- * client. Use it on one thread only.
+ * Which local user holds the other end of a TCP connection, and how much it has read. The kernel knows (sock_diag(7)), as identd asks it;
+ * nothing is asked of the client. Use it on one thread only.
  */
 #ifndef HEARSAY_AGENT_PEER_H
 #define HEARSAY_AGENT_PEER_H
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 enum peer_state {
@@ -33,5 +34,7 @@ bool peer_identify(struct peer *peer);
 bool peer_find_user(int fd, uid_t *user);
 /* Returns the session of processes that has the other end, or 0. It reads the descriptors of the candidates only. */
 pid_t peer_find_session(int fd, bool (*is_candidate)(const void *context, pid_t session), const void *context);
+/* How many of our bytes it has read. Of a client on another host we know only what its kernel has acknowledged, which grows in steps. */
+uint64_t peer_bytes_taken(int fd);
 
 #endif

@@ -89,7 +89,7 @@ static bool ask_kernel(const struct end *local, const struct end *remote, unsign
     }
 
     const struct inet_diag_msg *found = NLMSG_DATA(header);
-    *owner = (struct socket_owner){found->idiag_uid, found->idiag_inode};
+    *owner = (struct socket_owner){found->idiag_uid, found->idiag_inode, found->idiag_rqueue};
     return found->id.idiag_dport == remote->port; /* for want of a connection, the kernel names a listener on that port */
 }
 
@@ -137,7 +137,7 @@ static enum peer_state read_table(bool is_long, const struct end *local, const s
     while (state == PEER_ELSEWHERE && fgets(line, sizeof line, table) != NULL) {
         const char *at = strstr(line, ends);
         if (at != NULL && sscanf(at + strlen(ends), "%*s %*s %*s %*s %15s %*s %15s", user, inode) == 2) {
-            *owner = (struct socket_owner){(uid_t)strtoul(user, NULL, 10), (unsigned)strtoul(inode, NULL, 10)};
+            *owner = (struct socket_owner){.user = (uid_t)strtoul(user, NULL, 10), .inode = (unsigned)strtoul(inode, NULL, 10)};
             state = judge(owner);
         }
     }
@@ -159,19 +159,39 @@ static enum peer_state read_tables(const struct end *local, const struct end *re
 
 /* ---- either ---- */
 
-enum peer_state socket_owner_find(int fd, struct socket_owner *owner)
+static enum peer_state read_ends(int fd, struct end *ours, struct end *theirs)
 {
     struct sockaddr_storage near = {0}, far = {0};
-    if (getsockname(fd, (struct sockaddr *)&near, &(socklen_t){sizeof near}) != 0 ||
-        (near.ss_family != AF_INET && near.ss_family != AF_INET6)) {
+    bool is_named = getsockname(fd, (struct sockaddr *)&near, &(socklen_t){sizeof near}) == 0;
+    if (!is_named || (near.ss_family != AF_INET && near.ss_family != AF_INET6)) {
         return PEER_UNTOLD;
     }
     if (getpeername(fd, (struct sockaddr *)&far, &(socklen_t){sizeof far}) != 0) {
         return PEER_GONE;
     }
 
+    *ours = end_of(&near);
+    *theirs = end_of(&far);
+    return PEER_KNOWN;
+}
+
+uint32_t socket_owner_unread(int fd)
+{
+    struct end ours, theirs;
+    struct socket_owner owner;
+    socket_owner_prepare();
+    return read_ends(fd, &ours, &theirs) == PEER_KNOWN && ask_kernel(&theirs, &ours, 0, &owner) ? owner.unread : 0;
+}
+
+enum peer_state socket_owner_find(int fd, struct socket_owner *owner)
+{
+    struct end ours, theirs;
+    enum peer_state state = read_ends(fd, &ours, &theirs);
+    if (state != PEER_KNOWN) {
+        return state;
+    }
+
     /* Their socket is ours seen from the other side. */
-    const struct end ours = end_of(&near), theirs = end_of(&far);
     socket_owner_prepare();
     if (ask_kernel(&theirs, &ours, 0, owner) || (kernel >= 0 && ask_at_each_interface(&theirs, &ours, owner))) {
         return judge(owner);

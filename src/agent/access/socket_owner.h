@@ -11,11 +11,14 @@
 struct socket_owner {
     uid_t user;
     unsigned inode;
+    uint32_t unread; /* bytes in its receive buffer */
 };
 
 /* Opens the netlink socket that all lookups share. */
 void socket_owner_prepare(void);
 /* Fills in the owner if it returns PEER_KNOWN. It never returns PEER_UNMAPPED. */
 enum peer_state socket_owner_find(int fd, struct socket_owner *owner);
+/* The bytes that wait in the buffer of the other end. It asks only once, so 0 also stands for a socket that is not found at once. */
+uint32_t socket_owner_unread(int fd);
 
 #endif

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * What the kernel knows about a connection that libmicrohttpd reads.
+ * What the kernel knows about a TCP connection.
  */
-#ifndef HEARSAY_HTTP_TCP_FACTS_H
-#define HEARSAY_HTTP_TCP_FACTS_H
+#ifndef HEARSAY_AGENT_TCP_FACTS_H
+#define HEARSAY_AGENT_TCP_FACTS_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -11,6 +11,7 @@
 /* All zero if the kernel does not tell. */
 struct tcp_facts {
     uint64_t received; /* bytes */
+    uint64_t acked;    /* bytes that have reached the client's kernel */
     uint32_t unsent;   /* bytes that the client does not take yet */
     bool has_ended;    /* the client sends no more */
 };
