@@ -133,6 +133,9 @@ static enum join_fault fault_of_refusal(const char *text)
     if (text[0] != 0 && bytes_equal(bytes_of_string(text + 1), bytes_of_string(answers_fault_text(ENVELOPE_CIPHER) + 1))) {
         return JOIN_FAULT_KEY;
     }
+    if (bytes_equal(bytes_of_string(text), bytes_of_string(CLUSTER_CHECK_OWN))) {
+        return JOIN_FAULT_OWN;
+    }
     return bytes_equal(bytes_of_string(text), bytes_of_string(CLUSTER_CHECK_OTHER)) ? JOIN_FAULT_CLUSTER : JOIN_FAULT_OTHER;
 }
 

@@ -32,7 +32,7 @@ static void correct_creation_epoch(struct replica *s, const struct turn *turn, u
 
     bool counts_back = is_fresh && s->born != 0 && epoch > uptime;
     s->born = counts_back ? epoch - (uint32_t)uptime : epoch;
-    sync_points_on_birth(&s->sync_points, s->origin, s->born, hlc_ms(now));
+    sync_points_on_birth(&s->sync_points, s->origin, s->born, s->has_never_served ? SYNC_POINTS_NEVER_SERVED : hlc_ms(now));
 }
 
 void wrong_clock_follow(struct replica *s, const struct turn *turn)

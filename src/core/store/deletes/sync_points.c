@@ -22,10 +22,16 @@ void sync_points_on_birth(struct sync_points *m, uint64_t self, uint32_t epoch, 
     m->has_birth = true;
 }
 
+void sync_points_on_served(struct sync_points *m, uint64_t self, uint32_t epoch, uint64_t wall_ms)
+{
+    sync_points_on_birth(m, self, epoch, wall_ms);
+    m->is_birth_due = true;
+}
+
 bool sync_points_are_due(const struct sync_points *m, const struct tombstones *t, uint64_t host_now)
 {
     return m->failed_until <= host_now && (m->failed_until != 0 || t->has_purged || t->is_disk_ahead || m->surplus_count > 0 ||
-                                           (t->has_news && m->rest_until <= host_now));
+                                           m->is_birth_due || (t->has_news && m->rest_until <= host_now));
 }
 
 static uint64_t seen_ms(const struct hlc *h, const struct turn *turn, const struct tombstones_row *row)
@@ -56,6 +62,7 @@ void sync_points_start(struct sync_points *m, struct tombstones *t, const struct
     if (are_due || m->has_birth || has_forgotten) {
         reserve(m, turn, t->count + 2 + surplus);
     }
+    m->is_birth_due = false;
     m->tells_birth = m->has_birth && m->capacity > 0;
     if (m->tells_birth) {
         m->list[m->count++] = m->birth;
