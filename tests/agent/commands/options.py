@@ -35,6 +35,16 @@ def the_bare_program_prints_its_help_as_an_error(stage: Stage) -> None:
     assert (done.returncode, done.stdout, done.stderr) == (2, "", hearsay("--help").stdout) and "Usage:" in done.stderr
 
 
+def keygen_closes_only_a_new_file_that_all_can_read(stage: Stage) -> None:
+    file = stage.work / "key"
+    for before, content, after in (0o644, "", 0o600), (0o666, "", 0o600), (0o640, "", 0o640), (0o644, "a log\n", 0o644):
+        file.write_text(content)
+        file.chmod(before)
+        with file.open("a") as out:
+            assert call([sys.argv[1], "keygen"], stdout=out).returncode == 0
+        assert (file.stat().st_mode & 0o777, file.stat().st_size) == (after, len(content) + 45), oct(before)
+
+
 def keygen_makes_keys_of_each_size(stage: Stage) -> None:
     for size in 16, 24, 32:
         assert len(base64.b64decode(hearsay("keygen", "--size", str(size)).stdout)) == size
@@ -179,7 +189,7 @@ def keys_install_names_the_quotes_around_a_key(stage: Stage) -> None:
 
 play_side_by_side([
     the_banner_follows_the_option_compression, the_event_log_may_be_in_a_new_data_directory, keys_install_names_the_quotes_around_a_key,
-    the_bare_program_prints_its_help_as_an_error, keygen_makes_keys_of_each_size, the_cassandra_profile_replicates_in_its_own_rounds,
+    the_bare_program_prints_its_help_as_an_error, keygen_closes_only_a_new_file_that_all_can_read, keygen_makes_keys_of_each_size, the_cassandra_profile_replicates_in_its_own_rounds,
     thresholds_count_results_in_a_row, a_service_that_stays_critical_is_removed, a_check_asks_for_the_given_server_name,
     a_result_goes_to_the_named_check_and_a_watcher_sees_the_trouble, advice_depends_only_on_its_seed,
     send_names_its_item_in_json, decode_reads_captures_of_all_interfaces_and_of_vlans])
