@@ -33,7 +33,7 @@ HEARSAY_API bool hearsay_item_name_is_valid(const char *name);
 
 /* Copies the file into items_dir and offers it. With takes_file the driver moves the file instead, and removes it on failure; it must be on
  * the same file system. HEARSAY_ITEM or HEARSAY_ITEM_FAILED follows with *ticket (may be NULL). Errors: ITEMS_OFF, ITEM_NAME, NULL,
- * NO_MEMORY. Members without a folder get no file that only its owner may read. */
+ * NO_MEMORY. Members without a folder get a file only if all users may read it. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_send_item(struct hearsay_uv *uv, const char *name, const char *path, bool takes_file,
                                                                 uint32_t *ticket);
 /* The same with options. An item that `keeps` does not expire. `tags` is NULL, or up to 255 bytes of lines KEY=REGEXP: only members whose

@@ -47,6 +47,10 @@ within "a name stays text" has_line "$work/handled" '^\$\(false\) "x" 0$'
 # ---- judges; small files also reach agents without a folder
 (umask 077 && echo good secret >"$work/secret")
 says 0 'nodes have config' send "$work/secret" --name config
+chmod 640 "$work/secret"
+echo of a group >>"$work/secret"
+says 0 'nodes have config' send "$work/secret" --name config
+echo good piped secret | "$HEARSAY" send - --name config >"$work/out" 2>&1 || fail "a pipe cannot be sent"
 echo good >"$work/config"
 chmod 644 "$work/config"
 says 0 'nodes have config' send - --name config <"$work/config"
