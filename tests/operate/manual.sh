@@ -89,8 +89,15 @@ open_ssh 1 2 3
 manual 'Three hosts from scratch' 1
 has_line "$work/out" 'hides this package' && fail 'the hosts are not free of hearsay'
 
-# Without a key it runs for its own host only, and the journal knows how serious that is.
+# Each host has made a key of its own. n2 runs with it for a moment, as after a reboot, and must still join later.
 [ "$(on 3 systemctl is-enabled hearsay) $(on 3 systemctl is-active hearsay)" = 'enabled inactive' ] || fail 'not enabled, or started at once'
+[ "$(sort -u "$work"/over?/root/etc/hearsay/cluster.key | grep -c '^.\{44\}$')" -eq 3 ] || fail 'the hosts do not have three keys'
+on 2 systemctl start hearsay || fail 'it does not start with its own key'
+within 'n2 encrypts' logged 2 hearsay 'Encrypted: true'
+on 2 systemctl stop hearsay
+
+# Without a key it runs for its own host only, and the journal knows how serious that is.
+on 3 truncate -s 0 /etc/hearsay/cluster.key
 on 3 systemctl start hearsay || fail 'it does not start without a key'
 on 3 ss -Hlntu >"$work/out"
 grep hearsay "$work/out"
@@ -217,12 +224,15 @@ all_see 3
 [ "$(changes)" -eq "$before" ] || fail "n1 noticed the upgrade of n2: $(on 1 journalctl -u hearsay -o cat | tail -n 5)"
 
 # An older version: the same packages under a lower number.
-mkdir "$work/over2/root/root/older"
-for deb in "$debs"/hearsay_*.deb "$debs"/hearsay-http_*.deb; do
-    rm -rf "$work/older"
-    dpkg-deb -R "$deb" "$work/older" && sed -i 's/^Version: .*/Version: 0.1.99/; s/(= [0-9.]*)/(= 0.1.99)/g' "$work/older/DEBIAN/control" &&
-        dpkg-deb -Znone --root-owner-group -b "$work/older" "$work/over2/root/root/older/$(basename "$deb")" >/dev/null || fail "no older $deb"
-done
+bring_older_packages() { # N VERSION
+    mkdir "$work/over$1/root/root/older"
+    for deb in "$debs"/hearsay_*.deb "$debs"/hearsay-http_*.deb; do
+        rm -rf "$work/older"
+        dpkg-deb -R "$deb" "$work/older" && sed -i "s/^Version: .*/Version: $2/; s/(= [0-9.]*)/(= $2)/g" "$work/older/DEBIAN/control" &&
+            dpkg-deb -Znone --root-owner-group -b "$work/older" "$work/over$1/root/root/older/$(basename "$deb")" >/dev/null || fail "no older $deb"
+    done
+}
+bring_older_packages 2 0.1.99
 manual 'Roll back' 1
 has_line "$work/over2/root/var/lib/dpkg/status" 'Version: 0\.1\.99' || fail 'the older version is not there'
 all_see 3
@@ -318,5 +328,48 @@ within 'n3 has left' sees 1 1 left
 on 3 pgrep -x hearsay && fail 'it runs without its package'
 for path in etc/hearsay var/lib/hearsay var/lib/private/hearsay; do
     [ ! -e "$work/over3/root/$path" ] || fail "$path is still there: $(ls -la "$work/over3/root/$path")"
+done
+
+# An upgrade from 0.13.0 keeps each host running where it listened. Only a host that gossips with others without a key gets the consent.
+consent=/etc/systemd/system/hearsay.service.d/gossip-open.conf
+bring_older_packages 3 0.13.0~
+upgrade_with() { # KEY SETTINGS ADDRESS
+    on 3 sh -c 'dpkg -i /root/older/hearsay_*.deb' >"$work/out" 2>&1 || fail 'the older package cannot be installed'
+    printf '%s' "$1" | on 3 tee /etc/hearsay/cluster.key >/dev/null
+    echo "$2" | sed 's/""/null/' | on 3 tee /etc/hearsay/settings.json >/dev/null # the older agent is really ours, and needs this and the consent
+    on 3 sh -ec 'systemctl set-environment HEARSAY_GOSSIP_OPEN=1; systemctl start hearsay; systemctl unset-environment HEARSAY_GOSSIP_OPEN' ||
+        fail "the older agent does not start with $2"
+    echo "$2" | on 3 tee /etc/hearsay/settings.json >/dev/null
+
+    process=$(process 3)
+    on 3 sh -c 'dpkg -i /root/hearsay_*.deb' >"$work/out" 2>&1 || fail "the upgrade fails with $2"
+    on 3 systemctl is-active -q hearsay && [ "$(process 3)" != "$process" ] || fail "the upgrade did not restart the agent with $2"
+    on 3 ss -Hlnu | grep -qF " $3:7946 " || fail "with $2, the agent does not listen on $3"
+    [ "$(on 3 cat /etc/hearsay/cluster.key)" = "$1" ] || fail "the upgrade changed the key with $2"
+}
+purge() {
+    on 3 dpkg --purge hearsay >"$work/out" 2>&1 || fail 'the package cannot be purged'
+}
+
+upgrade_with '' '{"bind": "10.0.0.3", "encrypt_key": ""}' 10.0.0.3
+says "anybody who reaches it can join. $consent"
+on 3 grep -rq gossip_open /etc/hearsay && fail '0.13.0 would refuse the files after a rollback'
+purge
+on 3 test -e $consent && fail 'the consent outlives the package'
+
+upgrade_with '' '{"retry_join": ["10.0.0.9"]}' 127.0.0.1
+on 3 test -e $consent && fail 'a host on loopback got the consent'
+purge
+
+upgrade_with "$key" '{"interface": "eth0"}' 10.0.0.3
+on 3 test -e $consent && fail 'a host with a key got the consent'
+purge
+
+# A first installation leaves the choice of a prepared configuration alone.
+for settings in '{"keyring_file": "/var/lib/hearsay/ring"}' '{"gossip_open": true}'; do
+    echo "$settings" | on 3 install -D -m 644 /dev/stdin /etc/hearsay/settings.json
+    on 3 sh -c 'dpkg -i /root/hearsay_*.deb' >"$work/out" 2>&1 || fail "the package cannot be installed beside $settings"
+    on 3 test -s /etc/hearsay/cluster.key && fail "the package made a key in spite of $settings"
+    purge
 done
 exit 0
