@@ -22,6 +22,7 @@ work = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="hearsay-benc
 atexit.register(stack.close)
 signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
 os.environ["PATH"] += ":/usr/sbin"
+os.environ["HEARSAY_GOSSIP_OPEN"] = "1"  # most benchmarks gossip without a key, also between network namespaces
 
 
 def spawn(*words: object, log: Path = Path(os.devnull), owner: ExitStack = stack, **options: Any) -> "subprocess.Popen[Any]":

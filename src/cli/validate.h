@@ -8,7 +8,7 @@
 #include "agent/config/setup.h"
 
 /* Reads the files and folders into `given`, which gets no defaults and always needs config_deinit.
- * Prints the agent's warnings, and the error if it returns false. */
-bool validate_files(int count, char **paths, struct config *given);
+ * Prints the agent's warnings, and the error if it returns false. *lacks_key is as in preflight_and_warn. */
+bool validate_files(int count, char **paths, struct config *given, bool *lacks_key);
 
 #endif

@@ -134,7 +134,7 @@ static void what_is_empty_is_as_if_not_given(void **state)
                    "\"query_size_limit\":0,\"reconnect_timeout\":\"\",\"tombstone_timeout\":\"0s\","
                    "\"retry_interval\":\"\",\"leave_on_terminate\":null,\"mdns\":null}");
     assert_string_equal(config.node_name, "a");
-    assert_string_equal(config.encrypt_key, "k");
+    assert_string_equal(config.encrypt_key, ""); /* refused later, since it would turn encryption off */
     assert_string_equal(config.profile, "wan");
     assert_string_equal(config.rpc_auth, "t");
     assert_int_equal(config.protocol, 4);
@@ -146,7 +146,8 @@ static void what_is_empty_is_as_if_not_given(void **state)
     assert_int_equal(config.retry_interval_ms, 30000);
     config_deinit(&config);
     assert_int_equal(flags(&config, words, copy), FLAGS_OK);
-    assert_true(config.encrypt_key == NULL && config.snapshot_path == NULL && config.tags.count == 0 && config.number_count == 0);
+    assert_true(config.snapshot_path == NULL && config.tags.count == 0 && config.number_count == 0);
+    assert_string_equal(config.encrypt_key, "");
     assert_string_equal(config.rpc_auth, ""); /* refused later: who gives an empty token believes to have one */
     config_deinit(&config);
     free_words(copy);

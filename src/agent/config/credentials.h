@@ -10,6 +10,9 @@
 
 /* Each copy that is not blank replaces its setting. */
 void credentials_apply(struct config *config);
+/* For a check of the configuration: applies the originals in this folder as the service would. One that is not empty, but which this user
+ * cannot read, counts as given. */
+void credentials_assume(struct config *config, const char *folder);
 /* Replaces the paths of copies in a text by those of their originals. */
 void credentials_name_originals(char *text, size_t size);
 /* When a file was changed, in Unix milliseconds, or 0. The package's service reads copies, which are new at each start; the original

@@ -6,6 +6,7 @@
 
 #include "agent/config/config.h"
 #include "agent/config/target.h"
+#include "agent/log/log.h"
 #include "common/address.h"
 #include "core/base/bytes.h"
 
@@ -414,6 +415,13 @@ bool definition_read(struct definition *d, const json_t *object, struct complain
     json_decref(ours);
     d->ignored = ignored.data;
     return is_read;
+}
+
+void definition_warn_of_ignored(const struct definition *d)
+{
+    if (d->ignored != NULL) {
+        log_put(LOG_WARN, "agent: service '%s': these keys of Consul's have no effect here: %s", d->id, d->ignored);
+    }
 }
 
 void definition_free(struct definition *d)

@@ -4,7 +4,6 @@
  */
 #include "agent/dns/dns.h"
 
-#include "agent/log/log.h"
 #include "agent/ops/ops.h"
 #include "common/address.h"
 
@@ -113,11 +112,6 @@ bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struc
     }
     agent_listen(agent, EVENTS_MEMBER, on_member, dns);
     hold(dns);
-    if (!address_is_loopback(&dns->bound)) {
-        log_put(LOG_WARN,
-                "agent: DNS at %s ANSWERS ANYBODY who can reach it about services and nodes; use a loopback address unless you want that",
-                ADDRESS_TEXT(&dns->bound));
-    }
     return true;
 }
 

@@ -10,6 +10,9 @@
 
 /* Checks handlers and scripts at the start, after each reload, and for as long as one of them is reported. */
 void settings_open(struct agent *agent);
+/* The same check without an agent. It looks at the disk on the caller's thread. services is the first of a list. */
+struct own;
+void settings_check_scripts(const struct config *config, const struct handlers *handlers, const struct own *services);
 /* Checks the settings that depend on the members. */
 void settings_check(const struct agent *agent);
 

@@ -12,6 +12,7 @@
 struct joins {
     struct hearsay_uv *uv;
     struct join *first;
+    const char *loopback_advice; /* NULL = that for programs */
 };
 
 /* Ends all joins and says so to those who wait. */

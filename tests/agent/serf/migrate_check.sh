@@ -85,14 +85,14 @@ need_serf
 takes() {
     who=$1 file=$2
     shift 2
-    spawn "$who" "$@" agent -node=x -bind="$net.1" -rpc-addr="$net.1:7373" -encrypt= -snapshot= -role= -config-file="$file"
+    spawn "$who" "$@" agent -node=x -bind="$net.1" -rpc-addr="$net.1:7373" -snapshot= -role= -config-file="$file"
     within "$who takes $file" serf members -rpc-addr="$net.1:7373"
     kill -9 $pid
     wait $pid 2>/dev/null
 }
 cat >"$work/empty.json" <<END_OF_FILE
 {
-  "node_name": "", "role": "", "bind": "", "advertise": "", "encrypt_key": "", "keyring_file": "", "log_level": "", "rpc_addr": "", "rpc_auth": "",
+  "node_name": "", "role": "", "bind": "", "advertise": "", "keyring_file": "", "log_level": "", "rpc_addr": "", "rpc_auth": "",
   "protocol": 0, "start_join": null, "event_handlers": [], "profile": "", "snapshot_path": "", "discover": "", "interface": "", "tags": null,
   "reconnect_interval": "", "reconnect_timeout": "", "tombstone_timeout": "", "syslog_facility": "", "retry_join": [], "retry_max_attempts": 0,
   "retry_interval": "", "statsite_addr": "", "statsd_addr": "", "broadcast_timeout": "", "tags_file": "", "query_size_limit": 0,
