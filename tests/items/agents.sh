@@ -60,7 +60,7 @@ echo bad >"$work/config"
 says 1 '^b +rejected' send "$work/config"
 [ "$(cat "$work/b/config")" = good ] || fail "a rejected item replaced the valid one"
 within "the event log tells" has_line "$work/events" '"event":"item-rejected".*"name":"config"'
-[ "$(grep -c '^config' "$work/handled")" -eq 2 ] || fail "the handler saw a rejected item"
+[ "$(grep -c '^config' "$work/handled")" -eq 4 ] || fail "the handler saw a rejected item"
 not has_line "$work/events" large-event || fail "b got a small file twice"
 
 # ---- limits

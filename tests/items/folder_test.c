@@ -249,6 +249,27 @@ static void a_node_knows_and_repairs_its_files(void **state)
     HOLDS_IN_SHELL("grep -q mine c/app");
 }
 
+static void note_large_event(struct told *told, const struct hearsay_event *event)
+{
+    if (event->type == HEARSAY_LARGE_EVENT) {
+        snprintf(told->last_event, sizeof told->last_event, "%s", event->name);
+    }
+}
+
+static void only_a_public_file_reaches_a_node_without_a_folder(void **state)
+{
+    struct world *w = *state;
+    struct told *a = start(w, 0), *plain = world_node(w, 1, "plain", "127.0.0.1:0");
+    plain->hook = note_large_event;
+    world_join(plain, a);
+
+    HOLDS_IN_SHELL("install -m 640 small secret && chmod 644 small");
+    send_file(a, "secret", "secret");
+    send_file(a, "public", "small");
+    world_until(w, strcmp(plain->last_event, "public") == 0);
+    assert_int_equal(plain->events[HEARSAY_LARGE_EVENT], 1);
+}
+
 static void an_older_version_does_not_return_after_eviction(void **state)
 {
     struct world *w = *state;
@@ -509,6 +530,7 @@ int main(void)
         FOLDER_TEST(an_item_is_reported_until_it_is_installed),
         FOLDER_TEST(an_install_is_not_repeated_for_ever),
         FOLDER_TEST(a_node_knows_and_repairs_its_files),
+        FOLDER_TEST(only_a_public_file_reaches_a_node_without_a_folder),
         FOLDER_TEST(an_older_version_does_not_return_after_eviction),
         FOLDER_TEST(a_version_that_is_dated_ahead_wins_neither_now_nor_later),
         FOLDER_TEST(an_undated_item_of_the_third_format_is_dated_by_its_age),

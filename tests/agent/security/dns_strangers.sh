@@ -20,8 +20,8 @@ answers() { # PATTERN DIG-ARGUMENTS…
 expect() {
     answers "$@" || fail "$(cat "$work/dig") -- for: $*"
 }
-start d0 2 --dns-addr 8601
-within "a bare port means loopback" has_line "$work/d0.log" "DNS addr: '127.0.0.1:8601'"
+start d0 9 --dns-addr 8653
+within "a bare port means loopback" has_line "$work/d0.log" "DNS addr: '127.0.0.1:8653'"
 start d1 1 --dns-addr "$here:8600"
 within "DNS answers" answers "^d1.node.hearsay. 0 IN A $net.1\$" d1.node.hearsay # dig goes on by TCP
 grep -q "DNS at $here:8600 ANSWERS ANYBODY" "$work/d1.log" || fail "no warning"
