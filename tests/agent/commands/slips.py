@@ -27,7 +27,7 @@ def configuration(stage: Stage, **keys: object) -> Path:
 
 
 def warnings_of(stage: Stage, **keys: object) -> str:
-    done = hearsay("validate", configuration(stage, **keys))
+    done = hearsay("validate", configuration(stage, **{"encrypt_key": hearsay("keygen").stdout.strip(), **keys}))
     assert done.returncode == 0, done
     return done.stderr
 
