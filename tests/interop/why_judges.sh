@@ -81,6 +81,10 @@ for number in 11 12 13; do
     within "$number sees h13" sees $number h13 alive
     within "$number sees h12" sees $number h12 alive
 done
+for command in 'why --local h13' "debug $work/archive"; do
+    # shellcheck disable=SC2086 # several words
+    HEARSAY_RPC_ADDR=$net.11:7373 "$HEARSAY" $command 2>&1 | grep -q 'Serf agent.*hearsay doctor' || fail "$command does not point to doctor"
+done
 kill -9 "$h13"
 within "Serf has found it dead" sees 12 h13 failed
 within "a judge without a record" why 12 '^(h13 has failed. No member that answered has seen why|The process of h13 is gone)' h13
