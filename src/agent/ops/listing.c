@@ -5,6 +5,7 @@
  */
 #include "agent/ops/ops.h"
 
+#include "agent/ops/lost_services.h"
 #include "agent/services/own.h"
 
 #include <math.h>
@@ -133,6 +134,7 @@ void ops_walk_catalog(struct listing *rows, const struct agent *agent, struct ca
     struct catalog_cursor *c = rows->cursor = must(malloc(sizeof *c));
     *c = (struct catalog_cursor){walk, .has_all_names = walk.name.size == 0 && walk.kind < WALK_MEMBERS, .has_one_node = walk.node != NULL};
     c->walk.name = keep(c->name_room, walk.name);
+    lost_services_on_lookup(agent, walk.name);
     if (c->has_one_node) {
         listing_mark(rows, walk.node, NULL, 0);
         rows->done = c->has_all_names ? rows->marks.size : 0;

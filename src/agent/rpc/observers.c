@@ -6,6 +6,7 @@
 
 #include "agent/access/caller.h"
 #include "agent/access/refusals.h"
+#include "agent/log/failures.h"
 #include "core/wire/query_names.h"
 
 #define OPEN_REQUESTS                                                                                                                      \
@@ -64,6 +65,7 @@ static void log_refusal(struct session *session, const char *reason)
     char line[CALLER_REASON_SIZE + 64];
     snprintf(line, sizeof line, "RPC refused %s: %s", session->command, reason);
     refusals_log(session->refusals, session->agent, "RPC", LOG_WARN, line);
+    failures_note(FAILURE_REFUSED, reason);
 }
 
 bool observers_include(struct session *session)

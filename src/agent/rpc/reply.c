@@ -15,6 +15,9 @@ bool session_refuses(struct session *session, uint64_t seq, struct op_result res
     if (result.code != OP_OK) {
         session_reply(session, seq, result.text);
     }
+    if (!session->is_busy) { /* else it is the result of an operation, which has counted it */
+        op_count_failure(result);
+    }
     return result.code != OP_OK;
 }
 

@@ -4,6 +4,7 @@
  * request, for dashboards that know them, where we count the same thing.
  */
 #include "agent/dns/dns.h"
+#include "agent/log/failures.h"
 #include "agent/log/log.h"
 #include "agent/log/problems.h"
 #include "agent/views/view.h"
@@ -44,6 +45,14 @@ static void counter(struct text *out, const char *name, const char *help, uint64
 static void labelled(struct text *out, const char *name, const char *label, const char *value, uint64_t number)
 {
     text_printf(out, "%s{%s=\"%s\"} %llu\n", name, label, value, (unsigned long long)number);
+}
+
+static void put_failures(struct text *out)
+{
+    head(out, "hearsay_requests_failed_total", "counter", "requests of clients that failed on any interface, without their own mistakes");
+    for (enum failure sort = 0; sort < FAILURE_SORTS; sort++) {
+        labelled(out, "hearsay_requests_failed_total", "reason", failures_word(sort), failures_total(sort));
+    }
 }
 
 /* Dashboards know the first names of two counters. Scrapers get these too; they say which version of the format they want. */
@@ -163,6 +172,7 @@ void view_metrics(const struct agent *agent, const char *names, const char *acce
     struct hearsay_store_stats store = agent_store_stats(agent);
     if (wants(names, "hearsay")) {
         put_own(agent, strstr(accept, "version=0.0.4") != NULL, out);
+        put_failures(out);
         if (store.is_on) {
             put_services(agent->catalog, out);
         }

@@ -127,7 +127,10 @@ void call_fail(struct call *call, int status, const char *format, ...)
     vsnprintf(text, sizeof text, format, list);
     va_end(list);
     call->answer->type = call->listener->api.is_consul ? WEB_TEXT : NULL;
-    web_complain(call->answer, status, text);
+
+    const struct web_talk *talk = *call->request->memory;
+    bool has_op = talk != NULL && talk->later != NULL; /* which counts its own failure */
+    (has_op ? web_complain : web_turn_away)(call->answer, status, text);
 }
 
 bool call_refuses(struct call *call, struct op_result result)

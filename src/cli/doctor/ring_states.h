@@ -11,7 +11,7 @@
 struct ring_tally {
     const char *ring;
     uint32_t in_state[DSKIT_UNKNOWN + 1], inactive;
-    const char *active_zone, *inactive_zone; /* of the first such instance, or NULL */
+    const char *active_zone, *inactive_zone;   /* of the first such instance, or NULL */
     bool has_active_zones, has_inactive_zones; /* such instances are in several */
 };
 

@@ -3,12 +3,21 @@
 #
 # What status, doctor and the metrics say while the agents are well, but their clients are not: outages.py PROGRAM [TEST]
 import json
+import os
+import socket
 import subprocess
 import sys
+from http.client import HTTPConnection
+from typing import Any, Callable
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
+from clients import HANDSHAKE, dns_question, get, read_until, rpc
 from own_host import enter
-from stage import DIRECT, NET, Agent, Stage, call, play_side_by_side, within
+from stage import DIRECT, NET, Agent, Stage, call, play_side_by_side, throughout, within
+
+TOKEN = "a-token-that-may-do-everything"
+NOBODY = 65534
+TOO_LONG_S = 36  # failures that last so long are a problem
 
 
 def cluster(stage: Stage, size: int, *flags: str) -> list[Agent]:
@@ -94,6 +103,186 @@ def the_metrics_of_services_are_bounded_and_keep_the_worst(stage: Stage) -> None
     assert metrics(a)["hearsay_services_omitted"] == 12
 
 
+# ---- clients-failing ----
+
+
+def connect(stage: Stage, a: Agent, port: int, request: bytes, user: int = 0) -> socket.socket:
+    os.seteuid(user)  # a socket belongs to the user who created it
+    client = stage.enter_context(socket.socket())
+    os.seteuid(0)
+    client.connect((a.ip, port))
+    client.sendall(request)
+    return client
+
+
+def status_of(a: Agent, path: str, token: str = "", port: int = 7380) -> int:
+    connection = HTTPConnection(a.ip, port)
+    connection.request("GET", path, headers={"Authorization": f"Bearer {token}"} if token else {})
+    status = connection.getresponse().status
+    connection.close()
+    return status
+
+
+def look_up(a: Agent, name: str) -> None:
+    with socket.socket(type=socket.SOCK_DGRAM) as client:
+        client.sendto(dns_question(f"{name}.service.hearsay", 1), (a.ip, 8600))
+
+
+def failed(a: Agent, reason: str) -> float:
+    return metrics(a)[f'hearsay_requests_failed_total{{reason="{reason}"}}']
+
+
+def alarms(a: Agent) -> str:
+    return "\n".join(line for line in a.log.read_text().splitlines() if "problem clients-failing: " in line)
+
+
+def keeps_failing(a: Agent, request: Callable[[], Any], error: str) -> None:
+    within(f"the problem quotes: {error}", lambda: (request(), error in alarms(a))[1], seconds=120, pause_s=1)
+
+
+def is_no_outage(agents: list[Agent], request: Callable[[], Any]) -> None:
+    throughout(TOO_LONG_S, "clients-failing is not reported", lambda: (request(), not any(map(alarms, agents)))[1], pause_s=1)
+
+
+def a_refused_token_is_a_problem_until_its_client_stops(stage: Stage) -> None:
+    a = Agent(stage, "n1", 1).start()
+    b = Agent(stage, "n2", 2, "--join", a.ip, "--http-token", TOKEN).start()
+    keeps_failing(b, lambda: status_of(b, "/v1/members", "the-former-token"), "unknown token")
+
+    assert a.call("status").returncode == 1 and "clients-failing" in first_line(a) and "reported by n2" in first_line(a)
+    assert b.call("status", "--ready").returncode == 0
+    within("doctor has it", lambda: status_of(b, "/v1/members", "the-former-token") and "unknown token" in a.call("doctor").stdout)
+    within("it ends", lambda: a.call("status").returncode == 0)
+    assert "the-former-token" not in b.log.read_text()
+
+
+def a_token_that_lacks_a_right_shows_no_text_of_its_client(stage: Stage) -> None:
+    config = stage.work / "config.json"
+    config.write_text(json.dumps({"http_tokens": [{"token": TOKEN, "allow": ["read:public/"]}]}))
+    config.chmod(0o600)
+    a = Agent(stage, "n1", 1, "--config-file", str(config)).start()
+    keeps_failing(a, lambda: status_of(a, "/v1/kv/a-private-name", TOKEN), "lacks a right")
+    assert "a-private-name" not in alarms(a)
+
+
+def a_wrong_token_for_rpc_is_a_problem(stage: Stage) -> None:
+    a = Agent(stage, "n1", 1).start()
+    keeps_failing(a, lambda: a.call("members", "--rpc-auth", "a-wrong-token"), "Invalid authentication token")
+    assert failed(a, "refused") >= 8
+
+
+def an_application_of_another_user_is_a_problem(stage: Stage) -> None:
+    a, b = Agent(stage, "n1", 1).start(), Agent(stage, "n2", 2).start()
+
+    def ask_both() -> None:
+        read_until(connect(stage, a, 7373, HANDSHAKE + rpc("kv-get", Key="flag"), NOBODY), b"trusted_users")
+        read_until(connect(stage, b, 7380, get("/v1/kv/flag"), NOBODY), b"trusted_users")
+
+    keeps_failing(a, ask_both, "trusted_users")
+    keeps_failing(b, ask_both, "trusted_users")
+
+
+def writes_that_time_out_are_a_problem_although_others_succeed(stage: Stage) -> None:
+    a, _, _, d = cluster(stage, 4, "--set", "suspicion_mult=200")
+    d.freeze()
+    write = ["--timeout", "1s", "key", "value"]
+    keeps_failing(a, lambda: (a.call("kv put", "--copies", "4", *write), a.call("kv put", *write)), "not confirmed in time")
+    assert failed(a, "unconfirmed") >= 5
+
+
+def requests_that_find_no_room_are_a_problem(stage: Stage) -> None:
+    limited = stage.work / "limited"
+    limited.write_text(f'#!/bin/sh\nexec prlimit --nofile=128 "{sys.argv[1]}" "$@"\n')
+    limited.chmod(0o700)
+    a = Agent(stage, "n1", 1).start(str(limited))
+
+    def watch() -> bytes:
+        return connect(stage, a, 7380, get("/v1/services/web?watch")).recv(100)
+
+    within("all places are taken", lambda: b" 503 " in watch(), pause_s=0)
+    keeps_failing(a, lambda: status_of(a, "/v1/services/web?watch"), "requests are waiting already")
+    before = failed(a, "unavailable")
+    assert status_of(a, "/v1/services/web?watch") == 503 and failed(a, "unavailable") == before + 1
+
+
+def a_vanished_service_is_a_problem_while_clients_ask_for_it(stage: Stage) -> None:
+    a = Agent(stage, "n1", 1, "--dns-addr", f"{NET}.1:8600", "--consul-addr", f"{NET}.1:8500").start()
+    wanted = ["by-consul", "by-dns", "by-http-watch", "by-rpc", "by-rpc-watch"]
+    for name in *wanted, "job":
+        a.run("service register", name, "--port", "80", "--ttl", "1h", "--deregister-critical-service-after", "10s")
+    a.run("service register", "retired", "--port", "80")
+    connect(stage, a, 7380, get("/v1/services/by-http-watch?watch"))
+    connect(stage, a, 7373, HANDSHAKE + rpc("service-watch", Name="by-rpc-watch"))
+    a.run("service deregister", "retired")
+
+    def ask() -> list[str]:
+        for name in "BY-dns", "retired", "never":
+            look_up(a, name)
+        status_of(a, "/v1/health/service/by-consul", port=8500)
+        a.call("service list", "by-rpc")
+        return sorted(problems(a, "clients-failing"))
+
+    within("those that are asked for are named", lambda: ask() == wanted, seconds=120, pause_s=1)
+    assert failed(a, "no_instance") >= 15
+
+    a.register(*({"name": name, "port": 80} for name in wanted))
+    within("it ends although they keep asking", lambda: not ask())
+
+
+def own_mistakes_are_no_problem(stage: Stage) -> None:
+    a, b = Agent(stage, "n1", 1).start(), Agent(stage, "n2", 2, "--http-token", TOKEN).start()
+    for _ in range(3):
+        assert status_of(b, "/v1/members", "a-typo") == 401
+    page = get("/v1/kv/flag").replace(b"\r\n\r\n", b"\r\nUser-Agent: Mozilla/5.0\r\n\r\n")
+
+    def blunder() -> None:
+        assert (status_of(b, "/v1/members"), status_of(a, "/v1/kv/absent"), status_of(a, "/v1/kv/k?colour=red")) == (401, 404, 400)
+        assert status_of(a, "/v1/services/web?index=1&wait=10ms") == 200
+        read_until(connect(stage, a, 7380, page, NOBODY), b"trusted_users")
+        for command, *words in ("kv put", "--copies", "2", "--timeout", "600ms", "k", "v"), ("join", f"{NET}.9"), ("send", sys.argv[0]):
+            assert a.call(command, *words).returncode != 0
+
+    is_no_outage([a, b], blunder)
+    assert not any(failed(a, reason) for reason in ("refused", "unavailable", "unconfirmed", "no_instance"))
+
+
+def what_another_problem_explains_is_only_counted(stage: Stage) -> None:
+    a = Agent(stage, "n1", 1, "--set", "min_members=2").start()
+    within("the cause is known", lambda: problems(a, "too-few-members"))
+    is_no_outage([a], lambda: (a.call("kv put", "key", "value"), status_of(a, "/v1/kv/key")))
+
+    before = failed(a, "unavailable")
+    assert a.call("kv put", "key", "value").returncode != 0 and failed(a, "unavailable") == before + 1
+
+
+def restarts_an_import_and_autoscaling_are_no_outage(stage: Stage) -> None:
+    def member(number: int) -> Agent:
+        flags = ["--retry-join", f"{NET}.1", "--data-dir", str(stage.work / f"data{number}"), "--dns-addr", f"{NET}.{number}:8600"]
+        one = Agent(stage, f"n{number}", number, *flags).start()
+        within("it is ready", lambda: one.call("status", "--ready").returncode == 0)
+        one.run("service register", "web", "--port", "80")
+        return one
+
+    a, *others = [member(number) for number in (1, 2, 3)]
+    keys = stage.work / "keys.json"
+    keys.write_text("".join(json.dumps({"key": f"import/{n}", "value": "dmFsdWU="}) + "\n" for n in range(20000)))
+
+    def change() -> None:
+        a.run("kv import", str(keys))
+        for one in others:
+            one.stop()
+            one.start()
+            within("it is ready again", lambda one=one: status_of(one, "/v1/kv/import/1") == 200)
+
+        extra = member(4)
+        look_up(a, "web")
+        extra.run("leave")
+        extra.process.wait()
+
+    is_no_outage([a, *others], change)
+    assert failed(a, "unconfirmed") == failed(a, "no_instance") == 0
+
+
 def without_an_agent_the_diagnosis_points_to_doctor(stage: Stage) -> None:
     for words in ["why", "n1"], ["debug", stage.work / "archive"], ["status"]:
         assert "`hearsay doctor ADDRESS`" in call([sys.argv[1], *words, "--rpc-addr", f"{NET}.9"]).stderr
@@ -105,8 +294,18 @@ TESTS = [
     the_first_line_sums_up_what_follows,
     each_listener_that_loses_its_address_is_reported,
     the_metrics_of_services_are_bounded_and_keep_the_worst,
+    a_refused_token_is_a_problem_until_its_client_stops,
+    a_token_that_lacks_a_right_shows_no_text_of_its_client,
+    a_wrong_token_for_rpc_is_a_problem,
+    an_application_of_another_user_is_a_problem,
+    writes_that_time_out_are_a_problem_although_others_succeed,
+    requests_that_find_no_room_are_a_problem,
+    a_vanished_service_is_a_problem_while_clients_ask_for_it,
+    own_mistakes_are_no_problem,
+    what_another_problem_explains_is_only_counted,
+    restarts_an_import_and_autoscaling_are_no_outage,
     without_an_agent_the_diagnosis_points_to_doctor,
 ]
 
 enter()
-play_side_by_side(TESTS, start_new_session=True)
+play_side_by_side(TESTS, len(TESTS), start_new_session=True)
