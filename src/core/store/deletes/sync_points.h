@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
  * What a next life must know besides entries: up to which epoch others had what we had, and the purge line. Without it, two that were both
- * started anew while they were apart for longer than anybody waits could not tell what was deleted meanwhile from what is news. It goes to
- * the disk with the next batch, or in one without entries: at once when tombstones went or a value came late, and some seconds after
- * somebody was found to have the newest entry. An idle cluster writes nothing. When this node came with nothing is a row like the others,
- * of itself: started anew before it was filled, it has a store, and still lacks what it never had. The newest note that it has forgotten is
- * a row too. Which entries a batch has is batches.h's business.
+ * started anew while they were apart for longer than anybody waits could not tell what was deleted meanwhile from what is news. It goes to the
+ * disk with the next batch, or in one without entries: at once when tombstones went or a value came late, and some seconds after somebody was
+ * found to have the newest entry. An idle cluster writes nothing. When this node came with nothing is a row like the others, of itself: started
+ * anew before it was filled, it has a store, and still lacks what it never had. The newest note that it has forgotten is a row too. Which
+ * entries a batch has is batches.h's business.
  */
 #ifndef HEARSAY_STORE_SYNC_POINTS_H
 #define HEARSAY_STORE_SYNC_POINTS_H
@@ -31,8 +31,8 @@ struct sync_points {
     uint32_t long_gone;           /* loaded rows of members that were away for longer than `forget_after` */
     uint64_t *surplus;            /* members whose rows were not loaded, and are to be deleted */
     uint32_t surplus_count, surplus_capacity, surplus_out;
-    uint64_t rest_until;   /* host time: meetings are written some seconds apart … */
-    uint64_t failed_until; /* … and a disk that fails is not asked again at once */
+    uint64_t rest_until;          /* host time: meetings are written some seconds apart … */
+    uint64_t failed_until;        /* … and a disk that fails is not asked again at once */
 };
 
 /* We came with nothing. */
