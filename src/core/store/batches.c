@@ -4,6 +4,8 @@
  */
 #include "core/store/batches.h"
 
+#include "core/store/deletes/purged_keys.h"
+
 #include "core/base/check.h"
 #include "core/base/prefetch.h"
 
@@ -139,6 +141,14 @@ static bool reserve(struct batches *b)
     return true;
 }
 
+static void count_write(struct batches *b, const struct entry *entry, int64_t sign)
+{
+    bool is_note = purged_keys_is_note(entry, &(uint64_t){0});
+    b->bytes += sign * (int64_t)entry_size(entry);
+    b->notes += is_note ? (uint32_t)sign : 0;
+    b->note_bytes += is_note ? sign * (int64_t)entry_size(entry) : 0;
+}
+
 bool batches_add(struct batches *b, const struct pending *write)
 {
     /* While a batch is out the views are lent to the host: they grow when the next one starts. */
@@ -146,7 +156,7 @@ bool batches_add(struct batches *b, const struct pending *write)
         return false;
     }
     b->queue[b->count++] = *write;
-    b->bytes += entry_size(write->entry);
+    count_write(b, write->entry, 1);
     note_newest(b, b->count - 1);
     return true;
 }
@@ -204,7 +214,7 @@ bool batches_take(struct batches *b, struct pending *write)
         return false;
     }
     *write = b->queue[i];
-    b->bytes -= entry_size(write->entry);
+    count_write(b, write->entry, -1);
     if (++b->taken == b->done) {
         close_up(b);
     }

@@ -58,7 +58,8 @@ void room_note_refusal(struct room *room, struct room_need need)
 
 bool room_admit(struct room *room, const struct turn *turn, struct room_need need, bool is_own)
 {
-    if (fits_beside(room, turn, need, is_own, (struct usage){batches_left(room->batches), room->batches->bytes})) {
+    const struct batches *b = room->batches;
+    if (fits_beside(room, turn, need, is_own, (struct usage){batches_left(b) - b->notes, b->bytes - b->note_bytes})) {
         return true;
     }
 
