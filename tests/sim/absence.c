@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * A member is away for days, while some keys are deleted and many others come and go. The deleted keys must not return with it, unless
- * later deletes have displaced their markers. Then all members keep the returned keys, and report them.
+ * A member is away for days, while some keys are deleted and many others come and go. The deleted keys must not return with it.
  *     absence [SEED]
- * The scale is reduced: a day takes 100 s, and a node has 4,096 lasting markers instead of 100,000.
+ * The scale is reduced: a day takes 100 s, and a node has 4,096 ordinary lasting markers instead of 100,000.
  */
 #include "core/base/bytes.h"
 #include "core/base/check.h"
@@ -37,7 +36,8 @@ static const struct absence {
     {"markers outlive a restart of all members", .deletes = MARKERS / 4, .others_restart = true},
     {"markers are handed over to new disks", .deletes = MARKERS / 4, .others_get_new_disks = true, .others_restart = true},
     {"a delete that nobody has heard of outlives a crash at the return", .deletes_unheard = true},
-    {"beyond the markers, keys return with a warning", .deletes = 3 * MARKERS, .others_restart = true},
+    {"a queue displaces no delete of an old key", .deletes = 3 * MARKERS, .others_restart = true},
+    {"nor does it on new disks", .deletes = 3 * MARKERS, .others_get_new_disks = true},
 };
 
 static struct cluster *cluster;
@@ -207,16 +207,14 @@ static bool all_show(const char *prefix, unsigned expected)
 
 static bool is_outcome_right(const struct absence *absence)
 {
-    unsigned returned = absence->deletes > MARKERS ? GROUP_KEYS : 0;
     bool may_services_return = absence->deletes + absence->withdrawals > MARKERS;
-
-    if (returned == 0 ? reports > 0 : reports < 2 * returned) {
+    if (reports > 0) {
         printf("the members that stayed report %u returned keys\n", reports);
         return false;
     }
 
-    return all_show("kept", GROUP_KEYS) && all_show("deleted", returned) && all_show("given-a-ttl", returned) &&
-           all_show("ttl-shortened", returned) && (may_services_return || all_show(SERVICES, 0));
+    return all_show("kept", GROUP_KEYS) && all_show("deleted", 0) && all_show("given-a-ttl", 0) && all_show("ttl-shortened", 0) &&
+           (may_services_return || all_show(SERVICES, 0));
 }
 
 int main(int argc, char **argv)

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See absences.h.
+ */
+#include "core/store/deletes/absences.h"
+
+#include "core/store/owned.h"
+
+/* One step of the search looks at this many entries. With many more, it would delay probes and other work; with far fewer, a purge could
+ * overtake it in a large store. */
+#define ABSENCES_AT_ONCE 8192
+
+/* An expired value needs no note here, because it has expired on the absent disk too. Services are written again by their owners. */
+static bool is_delete(const struct entry *entry)
+{
+    return !entry_is_live(entry) && entry_expires(entry) == 0 && !owned_is_key(entry_key(entry));
+}
+
+static void choose(struct store *store, uint64_t place, const struct entry *tombstone)
+{
+    purged_keys_keep_for_absent(&store->purged_keys, purged_keys_add_lasting(&store->purged_keys, place, tombstone->hlc, false));
+}
+
+void absences_on_departure(struct absences *a, struct store *store, uint64_t from_hlc, uint64_t to_hlc)
+{
+    store->absence_hlc = to_hlc;
+    if (a->next.to_hlc == 0 || from_hlc < a->next.from_hlc) {
+        a->next.from_hlc = from_hlc;
+    }
+    a->next.to_hlc = to_hlc;
+}
+
+void absences_on_entry(struct absences *a, struct store *store, uint64_t place, const struct entry *entry)
+{
+    if (!is_delete(entry)) {
+        return;
+    }
+
+    a->deleted_hlc = entry->hlc > a->deleted_hlc ? entry->hlc : a->deleted_hlc;
+    if (entry->has_old_past) {
+        choose(store, place, entry);
+    }
+}
+
+static void search(struct absences *a, struct store *store)
+{
+    struct index_item item;
+    for (unsigned i = 0; i < ABSENCES_AT_ONCE; i++) {
+        if (a->deleted_hlc < a->searched.from_hlc || !index_next(&store->index, &a->at, &a->rank, &item)) {
+            a->searched.to_hlc = 0;
+            return;
+        }
+        if (item.entry->hlc >= a->searched.from_hlc && item.entry->hlc <= a->searched.to_hlc && is_delete(item.entry)) {
+            choose(store, item.place, item.entry);
+        }
+    }
+}
+
+void absences_advance(struct absences *a, struct store *store, uint64_t floor_hlc, uint64_t now_hlc)
+{
+    uint64_t hlc = floor_hlc > store->absence_hlc ? floor_hlc : store->absence_hlc;
+    store->absence_hlc = hlc < now_hlc ? hlc : now_hlc; /* or a clock that was ahead would make all later keys old */
+
+    if (a->searched.to_hlc == 0) {
+        *a = (struct absences){.deleted_hlc = a->deleted_hlc, .searched = a->next};
+    }
+    if (a->searched.to_hlc != 0) {
+        search(a, store);
+    }
+}
