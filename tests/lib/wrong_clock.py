@@ -16,6 +16,11 @@ def clock(offset: str) -> dict[str, str]:
     return {**LOADED, "FAKETIME": offset}
 
 
+def clock_of_samples() -> dict[str, str]:
+    """It is earlier than all stored event journals, so their events have not waited too long."""
+    return clock("@2026-12-26 00:00:00")
+
+
 def clock_in(file: object) -> dict[str, str]:
     """The file holds the offset, which set_clock may change at any time."""
     return {**LOADED, "FAKETIME_TIMESTAMP_FILE": str(file), "FAKETIME_NO_CACHE": "1"}

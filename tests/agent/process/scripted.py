@@ -98,16 +98,7 @@ class Host(Agent):
     def start_slow_script(self, **variables: str) -> "Host":
         self.start(**variables).send("slow")
         within("the script runs", lambda: words("scripts"))
-        self.await_journal()
         return self
-
-    def await_journal(self) -> None:
-        """A script starts before the journal names its handler. After a crash in between, its event counts as new."""
-        notes, journal = words("data/handlers.lock"), Path("data/events.journal")
-        for at in range(3, len(notes)):
-            if notes[at] == "killed":
-                reader = int(notes[at - 3], 16).to_bytes(8, "big")
-                within("the journal has the event", lambda reader=reader: journal.exists() and reader in journal.read_bytes())
 
     def begin_stop(self) -> None:
         before = self.log.read_text().count("Caught signal")

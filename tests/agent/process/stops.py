@@ -15,6 +15,7 @@ from pathlib import Path
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from stage import NET, Agent, Stage, play, within
+from wrong_clock import clock_of_samples
 
 DOCKER_GRACE_S = 10
 
@@ -324,7 +325,7 @@ def stored_notes_tell_what_has_run(stage: Stage) -> None:
     shutil.copytree(Path(__file__).parent / "../samples/stop", data)
     flags = [f"--event-handler=user:{name},events-missed=. $SCRIPT" for name in ("one", "two", "three")]
     (stage.work / "script").write_text(f"echo ${{SERF_USER_EVENT:-missed}} >>{got}")
-    a = Agent(stage, "a", 1, "--data-dir", str(data), *flags).start(SCRIPT=str(stage.work / "script"))
+    a = Agent(stage, "a", 1, "--data-dir", str(data), *flags).start(SCRIPT=str(stage.work / "script"), **clock_of_samples())
     within("two scripts have run", lambda: len(words(got)) >= 2)
     a.stop()
     assert sorted(words(got)) == ["missed", "two"]
