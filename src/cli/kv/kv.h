@@ -68,8 +68,8 @@ bool kv_await_complete(uint64_t timeout_ms, const char *outcome, bool *is_stale)
 /* Shows every entry whose key begins with prefix, in the order of the keys, until visit answers false. False when not all were shown. */
 typedef bool (*kv_visit)(void *context, const struct kv_item *item);
 bool kv_walk(struct hearsay_bytes prefix, bool has_values, kv_visit visit, void *context);
-/* Writes all entries as lines, and counts them. False after saying why, with name as the name of the file. */
-bool kv_export(FILE *out, const char *name, uint64_t *count);
+/* Writes all entries as lines, counts them, and adds up their checksums. False after saying why, with name as the name of the file. */
+bool kv_export(FILE *out, const char *name, uint64_t *count, uint32_t *sum);
 /* Puts such lines, or those of a backup; answers the exit code. */
 struct puts_goal;
 int kv_import(struct lines *in, const char *name, bool is_backup, const struct puts_goal *goal);

@@ -231,21 +231,23 @@ struct exporting {
     FILE *out;
     const char *name;
     uint64_t count;
+    uint32_t sum;
 };
 
 static bool export_one(void *context, const struct kv_item *item)
 {
     struct exporting *all = context;
     all->count++;
-    line_write(all->out, item);
+    all->sum += line_write(all->out, item);
     return !ferror(all->out) || COMMAND_FAIL_FALSE("cannot write %s: %s", all->name, strerror(errno));
 }
 
-bool kv_export(FILE *out, const char *name, uint64_t *count)
+bool kv_export(FILE *out, const char *name, uint64_t *count, uint32_t *sum)
 {
     struct exporting all = {.out = out, .name = name};
     bool is_done = kv_walk(bytes_of_string(""), true, export_one, &all);
     *count = all.count;
+    *sum = all.sum;
     return is_done;
 }
 

@@ -15,8 +15,9 @@
 
 struct line {
     struct hearsay_bytes key, value;
-    uint64_t ttl_ms; /* what is left of it; 0 = it stays */
-    bool is_expired; /* nothing is left */
+    uint64_t ttl_ms;     /* what is left of it; 0 = it stays */
+    bool is_expired;     /* nothing is left */
+    uint64_t expires_ms; /* as the line has it; 0 = it has none */
     uint8_t key_room[KV_KEY_MAX + 3];
 };
 
@@ -27,6 +28,9 @@ const char *line_read(struct line *line, const json_t *object, uint64_t now_ms);
 const char *line_parse(struct line *line, json_t **object, const char *text, size_t size, bool is_backup);
 /* Is this a backup's first or last line or a comment, and not an entry that has lost its value? */
 bool line_is_frame(json_t *object);
-void line_write(FILE *out, const struct kv_item *item);
+/* Covers what the line means and not its text, so it survives an editor or `jq -c`. A backup has the sum of these. */
+uint32_t line_checksum(const struct line *line);
+/* Returns the line's checksum. */
+uint32_t line_write(FILE *out, const struct kv_item *item);
 
 #endif

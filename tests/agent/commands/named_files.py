@@ -56,7 +56,7 @@ def fails_with(done: "subprocess.CompletedProcess[str]", *words: object) -> None
 
 
 def is_backup(text: str) -> bool:
-    return text.startswith('{"backup":1') and text.endswith('{"entries":1}\n')
+    return text.startswith('{"backup":1') and text.splitlines(True)[-1].startswith('{"entries":1,') and text.endswith("}\n")
 
 
 def a_backup_goes_through_devices_and_pipes(stage: Stage) -> None:

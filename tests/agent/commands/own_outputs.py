@@ -34,13 +34,13 @@ def a_backup_continues_a_file(stage: Stage) -> None:
     a = Agent(stage, "a", 1).start()
     for fd in 1, 2, 7:
         text = in_a_script(stage, fd, "kv", "backup", "--rpc-addr", a.ip, link_to(stage, fd))
-        assert text.startswith('{"backup":1') and text.endswith('{"entries":0}\n'), text
+        assert text.startswith('{"backup":1') and text.endswith('{"entries":0,"sum":0}\n'), text
 
 
 def the_caller_reads_its_temporary_file_back(stage: Stage) -> None:
     a, link = Agent(stage, "a", 1).start(), link_to(stage, 7)
     script = f'exec 7<>{stage.work}/file; rm {stage.work}/file; "$@" >/dev/null; cat <&7'
-    for words, end in (["kv", "backup", "--rpc-addr", a.ip], '{"entries":0}'), (["sim", "spread", "--nodes", "10", "--plot"], "</svg>"):
+    for words, end in (["kv", "backup", "--rpc-addr", a.ip], '{"entries":0,"sum":0}'), (["sim", "spread", "--nodes", "10", "--plot"], "</svg>"):
         assert end in call(["sh", "-ec", script, "sh", sys.argv[1], *words, link], check=True).stdout
 
     with (stage.work / "backup").open("w+") as file:
@@ -53,7 +53,7 @@ def a_backup_goes_into_a_socket(stage: Stage) -> None:
     ours, theirs = socket.socketpair()
     call([sys.argv[1], "kv", "backup", "--rpc-addr", a.ip, link_to(stage, 1)], stdout=theirs, check=True)
     theirs.close()
-    assert ours.makefile().read().endswith('{"entries":0}\n')
+    assert ours.makefile().read().endswith('{"entries":0,"sum":0}\n')
 
 
 def a_backup_waits_for_the_reader_of_a_non_blocking_pipe(stage: Stage) -> None:
@@ -65,7 +65,7 @@ def a_backup_waits_for_the_reader_of_a_non_blocking_pipe(stage: Stage) -> None:
 
     backup = stage.spawn("backup", [sys.argv[1], "kv", "backup", "--rpc-addr", a.ip, link_to(stage, 1)], stdout=theirs)
     os.close(theirs)
-    assert b"".join(iter(lambda: os.read(ours, 10), b"")).endswith(b'{"entries":1}\n') and backup.wait() == 0
+    assert b"".join(iter(lambda: os.read(ours, 10), b"")).splitlines()[-1].startswith(b'{"entries":1,') and backup.wait() == 0
 
 
 def the_event_log_keeps_what_its_file_has(stage: Stage) -> None:
