@@ -1,7 +1,7 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# What unreadable files and failing disks can still cause. Each case needs two mishaps, or one and an unusual setup.
+# What failing disks can still cause. Each case needs two mishaps, or one and an unusual setup.
 #
 #     tests/limits/stored_files.py build/hearsay [TEST]
 import base64
@@ -14,27 +14,7 @@ sys.path.insert(1, f"{sys.path[0]}/../lib")
 from stage import Agent, Stage, play_side_by_side, within
 from tracing import failing, need_attaching
 
-OLD, NEW, THIRD = (base64.b64encode(bytes([byte]) * 32).decode() for byte in (1, 2, 3))
-
-
-def a_file_that_becomes_readable_is_replaced_by_the_next_save(stage: Stage) -> None:
-    """unread_set_aside of src/common/unread.h looks at the present permission. It does not know that the start went without the file.
-    The remedy is to restart the agent before the next change, as its log advises."""
-    program = stage.work / "without-privileges"
-    drop = "setpriv --bounding-set=-dac_override,-dac_read_search" if os.geteuid() == 0 else ""
-    program.write_text(f'#!/bin/sh\nexec {drop} "{sys.argv[1]}" "$@"\n')
-    program.chmod(0o755)
-
-    keyring = stage.work / "data/keyring.json"
-    agent = Agent(stage, "a", 1, "--encrypt", OLD, "--data-dir", str(keyring.parent)).start()
-    agent.run("keys install", NEW)
-    agent.stop()
-
-    keyring.chmod(0)
-    agent.start(str(program))
-    keyring.chmod(0o600)
-    agent.run("keys install", THIRD)
-    assert json.loads(keyring.read_text()) == [OLD, THIRD] and not list(keyring.parent.glob("*.unread"))
+OLD = base64.b64encode(bytes([1]) * 32).decode()
 
 
 def a_long_path_cuts_the_advice_on_a_damaged_store(stage: Stage) -> None:
@@ -71,5 +51,4 @@ def an_evicted_agent_serves_stale_keys_if_its_mark_could_not_be_removed(stage: S
     assert "greeting" in a.start().run("kv backup", "--stale", "--timeout", "60s", "-")
 
 
-play_side_by_side([a_file_that_becomes_readable_is_replaced_by_the_next_save, a_long_path_cuts_the_advice_on_a_damaged_store,
-                   an_evicted_agent_serves_stale_keys_if_its_mark_could_not_be_removed])
+play_side_by_side([a_long_path_cuts_the_advice_on_a_damaged_store, an_evicted_agent_serves_stale_keys_if_its_mark_could_not_be_removed])

@@ -26,6 +26,8 @@ void tags_of_node(const struct hearsay_node *node, struct taglist *tags);
 void tags_apply_changes(struct taglist *tags, const struct taglist *before, const struct taglist *after);
 /* Looks on the disk, as tags_confirm does. */
 bool tags_have_runtime_file(const struct config *config);
+/* At the start. False with a line in error if that file is there, but the agent may not read it. */
+bool tags_check_permission(const struct config *config, char *error, size_t size);
 /* The node took what tags_load gave. Notes which configuration they now belong to. */
 void tags_confirm(struct worker *disk, const struct config *config, const struct taglist *tags);
 
