@@ -20,6 +20,8 @@ int text_json_pass(const char *json, size_t size, void *text);
 /* Appends JSON from a careless writer so that jansson can read its strings. Control characters in them are escaped. Half a surrogate pair,
  * and a byte that is not UTF-8, become U+FFFD. */
 void text_json_mend(struct text *t, struct hearsay_bytes json);
+/* Escapes all characters beyond ASCII in a text that has them only within JSON strings. */
+void text_json_to_ascii(struct text *t);
 /* Replaces control characters that are not in `allowed`, and bytes that are not UTF-8, in place. The length stays. */
 void text_tame(char *string, const char *allowed);
 /* The last argument of a command. It is quoted only if necessary, with $'…' for what a terminal cannot show, and follows -- if it looks
