@@ -120,7 +120,7 @@ same info
 same info -format=json
 same tags -set extra=1
 same tags -delete extra
-same event hello world
+same event -coalesce hello world
 same event -coalesce=False hello
 same join "$net.1" "$net.2"
 same join -replay "$net.1"

@@ -19,14 +19,23 @@ static void on_released(uv_timer_t *timer)
     acceptor_resume(dns->acceptor);
 }
 
+/* Its stored instances may have moved or gone meanwhile, so the store must have been compared too. */
+static void release_if_known(void *part)
+{
+    struct dns *dns = part;
+    if (dns->is_held && !dns->agent->holds_reads && agent_stats(dns->agent).members > 1) {
+        uv_timer_start(&dns->idle, on_released, 0, 0);
+    }
+}
+
 static void on_member(void *part, const struct hearsay_event *event)
 {
     struct dns *dns = part;
     if (event->type == HEARSAY_MEMBER_JOIN || event->type == HEARSAY_MEMBER_LEARNED || event->type == HEARSAY_MEMBER_REAP) {
         dns->special.is_known = false;
     }
-    if (dns->is_held && event->type == HEARSAY_MEMBER_JOIN && !event->member.is_self) {
-        uv_timer_start(&dns->idle, on_released, 0, 0);
+    if (event->type == HEARSAY_MEMBER_JOIN) {
+        release_if_known(dns);
     }
 }
 
@@ -111,6 +120,7 @@ bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struc
         return false; /* dns_close follows */
     }
     agent_listen(agent, EVENTS_MEMBER, on_member, dns);
+    agent_on(agent, AGENT_GAP_CHANGED, release_if_known, dns);
     hold(dns);
     return true;
 }

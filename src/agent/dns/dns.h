@@ -20,7 +20,7 @@
 #define DNS_PORT 8600
 #define DNS_CONNECTIONS 128           /* one more makes room for itself: who was silent for longest goes */
 #define DNS_IDLE_MS 10000             /* without a whole question */
-#define DNS_REJOIN_MS 1000            /* after a restart, questions wait at most so long for the list of members */
+#define DNS_REJOIN_MS 1000            /* after a restart, questions wait at most so long for the members and their services */
 #define DNS_QUESTION_BYTES 4096       /* longer ones are not read */
 #define DNS_WAITING_BYTES (64u << 10) /* no further question of a connection is answered above this */
 

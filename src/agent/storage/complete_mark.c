@@ -63,6 +63,10 @@ static void write_mark(struct agent *agent)
 static void update_mark(void *part)
 {
     struct agent *agent = part;
+    if (!agent->has_met_store && agent_stats(agent).members > 1) {
+        agent->has_met_store = hearsay_store_completeness(agent->node) <= HEARSAY_STORE_BEHIND;
+    }
+
     if (agent->was_complete) {
         if (hearsay_get_cluster(agent->node).evicted_by != NULL) {
             remove_mark(agent);

@@ -8,7 +8,8 @@
 
 #include "agent/agent.h"
 
-/* Call it before the node opens the store in its data directory. It keeps agent->was_complete up to date. False after a read error. */
+/* Call it before the node opens the store in its data directory. It keeps agent->was_complete and has_met_store up to date.
+ * False after a read error. */
 bool complete_mark_open(struct agent *agent, char *error, size_t size);
 
 #endif

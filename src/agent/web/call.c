@@ -147,6 +147,14 @@ bool call_has_fault(struct call *call)
     return call->fault != NULL && call_refuses(call, OP_ERROR(OP_INVALID, call->fault));
 }
 
+bool call_awaits_store(struct call *call)
+{
+    if (call->agent->holds_reads) {
+        call->answer->wait_ms = HELD_READS_POLL_MS;
+    }
+    return call->agent->holds_reads;
+}
+
 bool call_lacks_room(struct call *call, size_t bytes)
 {
     return bytes > call->request->room && call_refuses(call, OP_ERROR(OP_UNAVAILABLE, HTTP_CROWDED));

@@ -32,7 +32,7 @@ class Host(Agent):
 
     def send(self, *names: str) -> None:
         for name in names:
-            self.run("event", "--coalesce=false", name)
+            self.run("event", name)
 
     def boot(self) -> None:
         """Returns when the agent answers, or has been reset already."""
@@ -63,7 +63,7 @@ class Host(Agent):
         for _ in range(6):
             self.lose_unsynced()
             self.boot()
-            self.call("event", "--coalesce=false", "last")  # fails if the reset comes first
+            self.call("event", "last")  # fails if the reset comes first
             within("it resets, or handles all events", lambda: not self.runs() or self.events()[-1] == "last")
             if self.runs():
                 break

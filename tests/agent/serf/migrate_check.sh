@@ -26,8 +26,8 @@ echo '{"discover": "prod", "mdns": {"disable_ipv6": true}, "reconnect_interval":
 check 0 "$work/same-too.json"
 echo '{"statsd_addr": "127.0.0.1:8125", "event_handlers": ["x.sh"]}' >"$work/other.json"
 check 1 "$work/same.json" "$work/other.json"
-[ "$(awk '{ print $1 }' "$work/out" | tr '\n' ' ')" = 'KEY event_handlers statsd_addr ' ] || fail "table: $(cat "$work/out")"
-[ "$(awk '{ print index($0, substr($0, match($0, /(HEARSAY|handlers run|one line a second|does not))/))) }' "$work/out" | sort -u | wc -l)" -eq 1 ] ||
+[ "$(awk '{ print $1 }' "$work/out" | tr '\n' ' ')" = 'KEY event_handlers event statsd_addr ' ] || fail "table: $(cat "$work/out")"
+[ "$(awk '{ print index($0, substr($0, match($0, /(HEARSAY|handlers run|`hearsay event|one line a second|does not))/))) }' "$work/out" | sort -u | wc -l)" -eq 1 ] ||
     fail "the table is aligned: $(cat "$work/out")"
 check 1 --format json "$work/other.json"
 tr -d ' \n' <"$work/out" | grep -q '^{"differences":\[{"key":"event_handlers","serf":' || fail "JSON: $(cat "$work/out")"
@@ -35,7 +35,7 @@ mkdir "$work/conf.d"
 mv "$work/other.json" "$work/conf.d/10.json"
 echo '{"tombstone_timeout": "8760h", "leave_on_terminate": false}' >"$work/conf.d/20.json"
 check 1 "$work/same.json" "$work/conf.d"
-[ "$(awk '{ print $1 }' "$work/out" | tr '\n' ' ')" = 'KEY event_handlers statsd_addr leave_on_terminate tombstone_timeout ' ] ||
+[ "$(awk '{ print $1 }' "$work/out" | tr '\n' ' ')" = 'KEY event_handlers event statsd_addr leave_on_terminate tombstone_timeout ' ] ||
     fail "a folder: $(cat "$work/out")"
 echo '{"leave_on_terminate": true, "enable_syslog": true}' >"$work/conf.d/10.json"
 echo '{"leave_on_terminate": true, "enable_syslog": false}' >"$work/conf.d/20.json"

@@ -13,10 +13,11 @@ import socket
 import sys
 from contextlib import suppress
 from pathlib import Path
+from urllib.error import HTTPError
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from own_host import enter, mount
-from stage import Agent, Stage, play_side_by_side, within
+from stage import DIRECT, NET, Agent, Stage, play_side_by_side, throughout, within
 from tracing import failing, fault_flags
 
 OLD, NEW, THIRD = (base64.b64encode(bytes([byte]) * 32).decode() for byte in (1, 2, 3))
@@ -119,6 +120,44 @@ def a_rotation_after_a_start_on_a_full_disk_is_kept(stage: Stage) -> None:
     assert keys_of(agent.start()) == {NEW}
 
 
+# ---- services ----
+
+
+def consul_says(agent: Agent, path: str) -> tuple[int, object]:
+    try:
+        with DIRECT.open(f"http://{agent.ip}:8500/v1/{path}") as answer:
+            return answer.status, json.load(answer)
+    except HTTPError as error:
+        return error.code, None
+
+
+def consuls_api_denies_no_service_that_a_full_disk_keeps_away(stage: Stage) -> None:
+    def register(name: str) -> None:
+        a.run("kv put", name, "x")
+        a.run("service register", name, "--port", "80")
+        within("that is no news any more", lambda: a.get("/v1/store")["store"]["unsettled"] == 0)
+
+    def never_denies(*paths: str) -> None:
+        within("it lacks entries", lambda: "disk-full" in b.call("status").stdout and b.call("status", "--ready").returncode != 0)
+        throughout(5, "no list is empty", lambda: all(status == 503 or body for status, body in (consul_says(b, path) for path in paths)), 0.2)
+
+    disk, a = small_disk(stage), Agent(stage, "a", 1).start()
+    b = Agent(stage, "b", 2, "--data-dir", str(disk), "--retry-join", a.ip, "--consul-addr", f"{NET}.2:8500")
+    register("web")
+    filler = fill(disk)
+    b.start()
+    never_denies("health/service/web", "catalog/services")
+
+    filler.unlink()
+    within("its store is complete", (disk / "store.complete").exists)
+    b.stop()
+    register("db")
+    fill(disk)
+    b.start()
+    never_denies("health/service/db")
+    within("it serves what it had", lambda: consul_says(b, "health/service/web")[1])
+
+
 # ---- files that cannot be read ----
 
 
@@ -148,18 +187,55 @@ def a_read_error_stops_the_start_and_changes_nothing(stage: Stage) -> None:
     assert {"first", "second"} <= set(agent.run("items", "--all").split())
 
 
-def files_of_root_are_set_aside_and_never_replaced(stage: Stage) -> None:
+def as_nobody(stage: Stage) -> str:
     stage.work.chmod(0o755)
     for name in "data", "items":
         (stage.work / name).mkdir()
         os.chown(stage.work / name, NOBODY, NOBODY)
     shutil.copy(sys.argv[1], stage.work)
     shutil.copy(Path(sys.argv[1]).parent / "src/agent/http/hearsay-http.so", stage.work)
-    program = wrapper(stage, "setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups", stage.work / "hearsay")
+    return wrapper(stage, "setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups", stage.work / "hearsay")
+
+
+def a_file_of_root_that_cannot_be_rebuilt_stops_the_start(stage: Stage) -> None:
+    program = as_nobody(stage)
     agent = leave_all_files(stage, program)
 
-    files = [stage.work / "data" / name for name in ("keyring.json", "keyring.seed", "runtime-tags.json", "cluster", "seeds", "names", "own-address")]
-    files += [stage.work / "items/.hearsay" / name for name in ("cluster", "seeds", "remembered")]
+    for name in "keyring.json", "keyring.seed", "keyring.replaced", "runtime-tags.json", "cluster", "../items/.hearsay/cluster":
+        file = (stage.work / "data" / name).resolve()
+        os.chown(file, 0, 0)
+        file.chmod(0o600)
+        said = refusal_of(agent, program)
+        assert f"{file}: Permission denied; give the file to" in said, said
+        os.chown(file, NOBODY, NOBODY)
+
+    start_ready(agent, program)
+    assert keys_of(agent) == {NEW} and "draining=yes" in agent.run("members")
+
+
+def a_share_without_chmod_keeps_tags_maintenance_and_keys(stage: Stage) -> None:
+    for error in "EPERM", "EOPNOTSUPP":
+        program = with_fault(stage, "?chmod,fchmod,fchmodat,fchown", error)
+        agent = start_ready(Agent(stage, "a", 1, "--encrypt", OLD, "--data-dir", str(stage.work / error)), program)
+        agent.run("service register", "web", "--port", "80")
+        agent.run("maint", "--reason", "kernel")
+        agent.run("keys rotate", NEW)
+        for rack in "rack=1", "rack=2":
+            agent.run("tags", "--set", rack)
+        agent.stop()
+
+        start_ready(agent, program)
+        assert keys_of(agent) == {NEW} and "rack=2" in agent.run("members") and "kernel" in agent.run("service checks")
+        assert (stage.work / error / "keyring.json").stat().st_mode & 0o077 == 0
+        agent.stop()
+
+
+def files_of_root_are_set_aside_and_never_replaced(stage: Stage) -> None:
+    program = as_nobody(stage)
+    agent = leave_all_files(stage, program)
+
+    files = [stage.work / "data" / name for name in ("seeds", "names", "own-address")]
+    files += [stage.work / "items/.hearsay" / name for name in ("seeds", "remembered")]
     kept = {}
     for ending in ".unread", ".unread.2":
         for file in files:
@@ -168,8 +244,6 @@ def files_of_root_are_set_aside_and_never_replaced(stage: Stage) -> None:
             kept[file.with_name(file.name + ending)] = file.read_bytes()
 
         start_ready(agent, program)
-        agent.run("keys install", THIRD)
-        agent.run("tags", "--set", "rack=7")
         send_large_item(agent, "item" + ending)
         within("it has its own files again", lambda: all(file.exists() and file.stat().st_uid == NOBODY for file in files))
         agent.stop()
@@ -293,7 +367,8 @@ def an_ended_maintenance_stays_ended_if_the_journal_cannot_be_removed(stage: Sta
 enter("strace true")
 play_side_by_side([a_repeated_removal_of_a_key_is_saved, a_rotation_after_a_start_on_a_full_disk_is_kept,
                    a_read_error_stops_the_start_and_changes_nothing, files_of_root_are_set_aside_and_never_replaced,
-                   a_socket_in_the_place_of_a_file_does_not_stop_the_start,
+                   a_file_of_root_that_cannot_be_rebuilt_stops_the_start, a_share_without_chmod_keeps_tags_maintenance_and_keys,
+                   consuls_api_denies_no_service_that_a_full_disk_keeps_away, a_socket_in_the_place_of_a_file_does_not_stop_the_start,
                    damaged_services_are_copied_without_a_second_read, unread_notes_of_handlers_are_not_cleared,
                    an_error_while_opening_the_store_is_named_or_passes, an_exceeded_quota_is_a_full_disk,
                    a_short_write_of_services_names_its_cause, a_damaged_store_advises_a_backup_that_works,
