@@ -68,6 +68,10 @@ class Tab:
     def call(self, method: str, **params: Any) -> Any:
         return self.browser.call(method, self.session, **params)
 
+    @property
+    def errors(self) -> list[str]:
+        return self.browser.errors
+
     def open(self, url: str) -> None:
         self.call("Page.navigate", url=url)
 
@@ -91,7 +95,7 @@ class Tab:
         try:
             within(f"{selector} shows {parts}", lambda: (text := self.text(selector)) and all(part in text for part in parts))
         except AssertionError:
-            print("it shows:", self.text(selector)[:2000], *self.browser.errors[:3], sep="\n")
+            print("it shows:", self.text(selector)[:2000], *self.errors[:3], sep="\n")
             raise
 
     def counts(self, selector: str, count: int) -> None:
@@ -104,7 +108,10 @@ class Tab:
         for key in keys:
             self.call("Input.dispatchKeyEvent", type="keyDown", key=key, text=key if len(key) == 1 else "\r" if key == "Enter" else "")
 
+    def screenshot(self) -> bytes:
+        return base64.b64decode(self.call("Page.captureScreenshot")["data"])
+
     def shoot(self, name: str) -> None:
         """Keeps a screenshot if HEARSAY_SHOTS names a folder."""
         if "HEARSAY_SHOTS" in os.environ:
-            Path(os.environ["HEARSAY_SHOTS"], f"{name}.png").write_bytes(base64.b64decode(self.call("Page.captureScreenshot")["data"]))
+            Path(os.environ["HEARSAY_SHOTS"], f"{name}.png").write_bytes(self.screenshot())
