@@ -114,6 +114,15 @@ class Hosts(ProgramTest):
         self.addCleanup(shell, "ip route del fd00:75::/64 dev lo; ip address add ::1/128 dev lo")
         self.assertRaisesRegex(hearsay.Error, "unreachable|no route", self.start("a", bind="0.0.0.0").join, "[fd00:75::9]")
 
+    def test_a_node_on_loopback_says_why_it_cannot_join_another_host(self):
+        advice = "listens only on loopback.* set bind .* key"
+        self.assertRaisesRegex(hearsay.Error, advice, self.start("a", bind=None).join, "10.99.0.9")
+
+        with self.assertLogs("hearsay") as logs:
+            self.start("b", bind="127.0.0.2", seeds="10.99.0.9")
+            within("it warns", lambda: logs.output)
+        self.assertRegex(logs.output[0], advice)
+
     # ---- DNS ----
 
     def serve_names(self, search_domain):

@@ -55,11 +55,6 @@ class Start(NodeTest):
             self.assertRaisesRegex(hearsay.Error, "needs a key; pass keys, or bind=", hearsay.Node, "a", advertise=advertise)
         self.assertEqual(self.start("a", advertise="192.0.2.1:7946").address, "192.0.2.1:7946")
 
-    def test_a_failed_join_names_what_a_node_on_loopback_lacks(self) -> None:
-        remedy = 'listens on loopback .* give it bind="0.0.0.0"'
-        self.assertRaisesRegex(hearsay.Error, remedy + " and the keys", self.start("a").join, "not an address:")
-        self.assertRaisesRegex(hearsay.Error, remedy + ":", self.start("b", keys=[bytes(16)]).join, "not an address:")
-
 
 class End(NodeTest):
     def test_a_short_job_hands_over_its_write(self) -> None:
