@@ -49,4 +49,4 @@ enter_own_network()
 pair = [Agent("127.0.0.1", PROGRAM, True), Agent("127.0.0.2", BESIDE or PROGRAM, BESIDE is not None)]
 compare("one event reaches its handler", pair, 1, 20 * ROUNDS, None)
 compare(f"a burst of {EVENTS} events is handled", pair, EVENTS, ROUNDS, 3)
-sys.exit(1 if missed else 0)
+sys.exit(len(missed) > 0)

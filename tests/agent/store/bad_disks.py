@@ -149,7 +149,7 @@ def consuls_api_denies_no_service_that_a_full_disk_keeps_away(stage: Stage) -> N
     never_denies("health/service/web", "catalog/services")
 
     filler.unlink()
-    within("its store is complete", (disk / "store.complete").exists)
+    within("its store is complete", lambda: (disk / "store.complete").exists() and (disk / "cluster").exists())
     b.stop()
     register("db")
     fill(disk)
