@@ -11,7 +11,7 @@ import signal
 import sys
 
 sys.path.insert(1, f"{sys.path[0]}/../lib")
-from stage import Agent, Stage, play_side_by_side, within
+from stage import NET, Agent, Stage, play_side_by_side, within
 from tracing import failing, need_attaching
 
 OLD = base64.b64encode(bytes([1]) * 32).decode()
@@ -51,4 +51,26 @@ def an_evicted_agent_serves_stale_keys_if_its_mark_could_not_be_removed(stage: S
     assert "greeting" in a.start().run("kv backup", "--stale", "--timeout", "60s", "-")
 
 
-play_side_by_side([a_long_path_cuts_the_advice_on_a_damaged_store, an_evicted_agent_serves_stale_keys_if_its_mark_could_not_be_removed])
+def an_event_overtakes_a_write_whose_disk_is_slower_than_the_head_start(stage: Stage) -> None:
+    """Nothing orders events and writes, so src/agent/ops/events.c can only let an event wait. The remedy is to write with --copies."""
+    need_attaching(stage)
+    read, a = stage.work / "read", Agent(stage, "a", 1).start()
+    b = Agent(stage, "b", 2, "--retry-join", a.ip, "--data-dir", str(stage.work / "data"),
+              "--event-handler", f"user={sys.argv[1]} kv get --rpc-addr {NET}.2 conf >{read}").start()
+    within("both are ready", lambda: b.ip in a.run("members") and b.call("status", "--ready").returncode == 0)
+    a.run("kv put", "--copies", "2", "conf", "old")
+
+    slow = stage.spawn("slow", ["strace", "-f", "-p", str(b.process.pid), "-P", stage.work / "data/store.db-wal", "--trace=fsync,fdatasync",
+                                "--inject=fsync,fdatasync:delay_enter=8s"])
+    within("the disk is slow", lambda: "attached" in (stage.work / "slow.log").read_text())
+    a.run("kv put", "conf", "new")
+    a.run("event", "reload")
+    assert within("the handler has run", lambda: read.exists() and read.read_text()) == "old"
+
+    slow.terminate()
+    slow.wait()
+    within("the write arrives later", lambda: b.run("kv get", "conf") == "new")
+
+
+play_side_by_side([an_event_overtakes_a_write_whose_disk_is_slower_than_the_head_start,
+                   a_long_path_cuts_the_advice_on_a_damaged_store, an_evicted_agent_serves_stale_keys_if_its_mark_could_not_be_removed])

@@ -102,8 +102,6 @@ static void print_flag(FILE *out, const struct flag *flag)
     if (flag->argument != NULL) {
         text_printf(&name, " %s", flag->argument);
         text_puts(&text, strcmp(flag->argument, "DURATION") == 0 ? "; a bare number is seconds" : "");
-    } else if (strstr(flag->help, "(default true)") != NULL) {
-        text_puts(&name, "=true|false");
     }
 
     help_row(out, name.data, FLAG_COLUMN, text.data);

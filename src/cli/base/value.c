@@ -35,7 +35,8 @@ bool value_span(const char *flag, const char *text, uint64_t *ms)
     int64_t span;
     if (!span_read(text, SPAN_BARE_SECONDS, &span)) {
         bool is_too_long = text[0] != '-' && text[0] != '+' && span_read_signed(text, &span);
-        return command_misused("--%s %s: give a time %s", flag, text, is_too_long ? "of at most 277777h, about 31 years" : "such as 30s, 5m or 1h30m");
+        return command_misused("--%s %s: give a time %s", flag, text,
+                               is_too_long ? "of at most 277777h, about 31 years" : "such as 30s, 5m or 1h30m");
     }
     if (span <= 0) {
         return command_misused("--%s %s: it must be longer than 0", flag, text);

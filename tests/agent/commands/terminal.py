@@ -67,11 +67,12 @@ def a_word_after_a_switch_stays_an_argument_with_a_warning(stage: Stage) -> None
     assert done.returncode == 0 and "--coalesce=false" in done.stderr and "enabled: true" in done.stdout
     within("the payload arrives", lambda: payload.exists() and payload.read_text().strip() == "false")
 
-    assert "--coalesce=false" in agent.call("event", "a", "--coalesce", "0").stderr
+    serf = stage.work / "serf"  # under this name the switch is on already
+    serf.symlink_to(os.path.abspath(sys.argv[1]))
+    assert "--coalesce=false" in call([serf, "event", "--rpc-addr", agent.ip, "a", "--coalesce", "0"]).stderr
     assert "--no-ack=true" in agent.call("query", "--timeout=10ms", "a", "--no-ack", "true").stderr
     for line in ("a false", "--coalesce a false", "a --coalesce=false false", "a --coalesce -- false", "a -v"):
         assert agent.call("event", *line.split()).stderr == "", line
-    assert "--coalesce=true|false" in hearsay("event", "--help").stdout
 
 
 def documents_are_values_and_errors_do_not_quote_them(stage: Stage) -> None:
