@@ -201,8 +201,8 @@ def a_file_of_root_that_cannot_be_rebuilt_stops_the_start(stage: Stage) -> None:
     program = as_nobody(stage)
     agent = leave_all_files(stage, program)
 
-    for name in "keyring.json", "keyring.seed", "keyring.replaced", "runtime-tags.json", "cluster", "../items/.hearsay/cluster":
-        file = (stage.work / "data" / name).resolve()
+    for name in "keyring.json", "keyring.seed", "runtime-tags.json", "cluster":
+        file = stage.work / "data" / name
         os.chown(file, 0, 0)
         file.chmod(0o600)
         said = refusal_of(agent, program)
@@ -235,7 +235,7 @@ def files_of_root_are_set_aside_and_never_replaced(stage: Stage) -> None:
     agent = leave_all_files(stage, program)
 
     files = [stage.work / "data" / name for name in ("seeds", "names", "own-address")]
-    files += [stage.work / "items/.hearsay" / name for name in ("seeds", "remembered")]
+    files += [stage.work / "items/.hearsay" / name for name in ("cluster", "seeds", "remembered")]
     kept = {}
     for ending in ".unread", ".unread.2":
         for file in files:
