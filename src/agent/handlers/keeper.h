@@ -10,12 +10,11 @@
 #define HEARSAY_AGENT_HANDLERS_KEEPER_H
 
 #include "agent/base/text.h"
-
-#include <uv.h>
+#include "agent/handlers/children.h"
 
 struct keeper {
-    uv_process_t *process; /* NULL = it does not run */
-    int lifeline, table;
+    struct child process;
+    int lifeline, table; /* lifeline 0 = it does not run */
 };
 
 /* note is what the keeper appends to handlers.lock when it ends the script, or "". */
