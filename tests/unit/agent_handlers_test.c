@@ -174,7 +174,7 @@ static void only_a_good_end_answers_a_query(void **state)
     (void)state;
     assert_true(set((const char *const[]){"query:q=printf yes # 1", "query:q=printf yes; exit 1 # 2", "query:q=true # 3", "query:other=printf no # 4",
                                           "user:q=printf no # 5", NULL}));
-    handlers_query(&handlers, "q", 3, (struct hearsay_bytes){NULL, 0}, 77);
+    handlers_query(&handlers, &(struct hearsay_event){.name = "q", .ltime = 3, .query = 77});
     until_ran(3);
     assert_int_equal(answers, 1);
 }

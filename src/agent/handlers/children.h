@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <uv.h>
 
-#define CHILD_FILES 6
+#define CHILD_FILES 7
 
 struct child {
     struct child *next;

@@ -77,6 +77,8 @@ bool survivors_claim(struct handler *r);
 void survivors_drop_claim(struct handler *r);
 /* Writes the command that runs the handler's script for e, and sets the descriptors that it must inherit. */
 void survivors_wrap(struct handler *r, const struct errand *e, struct text *command, int *lock, int *claim, int *notes);
+/* That command could not be started. */
+void survivors_unwrap(struct handler *r, const struct errand *e);
 /* The agent has seen the handler's script for this item end. */
 void survivors_forget_install(const struct handler *r, const struct errand *e);
 /* Tells the next agent the fate of e, unless its script still reaches its end. Returns that fate, or FATE_OPEN if e has no notes. */

@@ -1,0 +1,168 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# Handlers and hooks wait while their scripts cannot start. The agent runs as a user of its own, whose real limits the test lowers.
+import json
+import os
+import shutil
+import sys
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Iterator
+
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
+from stage import Agent, Stage, call, play_side_by_side, skip, throughout, within
+
+USER = 20_000 + os.getpid() % 20_000  # the limit counts all processes of a user
+AS_USER = ["setpriv", f"--reuid={USER}", f"--regid={USER}", "--clear-groups"]
+
+
+class Cramped(Agent):
+    """It comes with a peer, which sends the work and asks for the status."""
+
+    def __init__(self, stage: Stage, *handlers: str) -> None:
+        if call([*AS_USER, "true"]).returncode != 0:
+            skip("may not become another user")
+        os.chdir(stage.work)
+        stage.work.chmod(0o777)
+        shutil.copy(sys.argv[1], "hearsay")
+        shutil.copy(Path(sys.argv[1]).parent / "src/agent/http/hearsay-http.so", ".")
+        Path("as-user").write_text(f'#!/bin/sh\nexec {" ".join(AS_USER)} ./hearsay "$@"\n')
+        Path("as-user").chmod(0o755)
+
+        self.peer = Agent(stage, "peer", 2, "--items-dir", "sent").start()
+        super().__init__(stage, "a", 1, "--join", self.peer.ip, "--data-dir", "data", "--items-dir", "items",
+                         "--coalesce-period", "0", *(word for handler in handlers for word in ("--event-handler", handler)))
+        self.start("./as-user")
+        within("they meet", lambda: self.peer.run("members").count("alive") == 2)
+
+    def prlimit(self, *words: str) -> str:
+        done = call([*AS_USER, "prlimit", "--pid", str(self.process.pid), *words])
+        assert done.returncode == 0, done.stderr
+        return done.stdout.strip()
+
+    @contextmanager
+    def limit(self, resource: str, most: int) -> Iterator[None]:
+        before = self.prlimit(f"--{resource}", "--output=SOFT", "--noheadings")
+        self.prlimit(f"--{resource}={most}:")
+        yield
+        self.prlimit(f"--{resource}={before}:")
+
+    def await_blocked(self) -> None:
+        within("the wait is a problem", lambda: "problem handlers-blocked" in self.log.read_text())
+
+    def send(self, *payloads: object) -> None:
+        for payload in payloads:
+            self.peer.run("event", "--coalesce=false", "deploy", str(payload))
+
+
+def lines(name: str) -> list[str]:
+    return Path(name).read_text().splitlines() if Path(name).exists() else []
+
+
+def count_tasks() -> int:
+    return len(call(["ps", "-L", "-u", str(USER), "-o", "lwp="]).stdout.split())
+
+
+def events_run_once_and_in_order(stage: Stage, resource: str, most: int) -> None:
+    a = Cramped(stage, "user=cat >>got")
+    with a.limit(resource, most):
+        a.send(*range(20))
+        a.await_blocked()
+        within("status reports it", lambda: "Handlers wait" in a.peer.call("status").stdout)
+        assert not lines("got")
+
+    within("all have run", lambda: len(lines("got")) >= 20)
+    assert lines("got") == [str(number) for number in range(20)]
+    within("the problem ends", lambda: "Handlers wait" not in a.peer.call("status").stdout)
+    assert "Error invoking" not in a.log.read_text()
+
+
+def events_outwait_a_lack_of_processes(stage: Stage) -> None:
+    events_run_once_and_in_order(stage, "nproc", 1)
+
+
+def events_outwait_a_lack_of_descriptors(stage: Stage) -> None:
+    events_run_once_and_in_order(stage, "nofile", 20)
+
+
+def an_event_waits_if_only_the_shell_around_its_script_starts(stage: Stage) -> None:
+    a = Cramped(stage, "user=read -r number; echo $number >>got")
+    a.send(0)
+    within("the first event has started the keeper and the threads", lambda: lines("got"))
+    within("only the keeper is left", lambda: len(call(["ps", "-u", str(USER), "-o", "pid="]).stdout.split()) == 2)
+
+    with a.limit("nproc", count_tasks() + 2):  # for the standby reader and that shell
+        a.send(1)
+        a.await_blocked()
+    a.send(2)
+    within("the last has run", lambda: "2" in lines("got"))
+    assert lines("got") == ["0", "1", "2"]
+
+
+def a_script_that_has_begun_never_runs_again(stage: Stage) -> None:
+    scripts = ["echo '/bin/sh: 1: Cannot fork'; exit 2", "exit 254", "kill -KILL $$", "true); false"]
+    a = Cramped(stage, *(f"user=cat >>got{number}; {script}" for number, script in enumerate(scripts)), "user=(")
+    a.send(1, 2)
+    within("each has failed twice", lambda: a.log.read_text().count("Error invoking") == 10)
+    assert [lines(f"got{number}") for number in range(4)] == [["1", "2"]] * 4
+    assert "handlers-blocked" not in a.log.read_text()
+
+
+def a_watch_gets_its_change_later(stage: Stage) -> None:
+    a = Cramped(stage, "kv:k=cat >next; mv next state")
+    within("the first run", lambda: lines("state"))
+    with a.limit("nproc", 1):
+        a.peer.run("kv put", "k1", "v")
+        a.await_blocked()
+        a.peer.run("kv put", "k2", "v")
+        within("it has both", lambda: a.call("kv get", "k2").returncode == 0)
+
+    within("the state follows", lambda: "k2" in Path("state").read_text())
+    assert [entry["key"] for entry in json.loads(Path("state").read_text())["entries"]] == ["k1", "k2"]
+
+
+def a_hook_that_cannot_start_neither_rejects_nor_accepts(stage: Stage) -> None:
+    a = Cramped(stage, "judge=true", "user=cat >>got")
+    Path("file").write_text("content\n")
+    a.peer.run("send", "--name", "first", "file")  # it starts the threads for files
+    with a.limit("nproc", 1):
+        a.peer.run("send", "--no-wait", "file")
+        a.await_blocked()
+        a.peer.run("event", "--large", "tx", "file")
+        within("the event has come", lambda: "user-event: tx" in a.log.read_text())
+        assert not Path("items/file").exists()
+
+    within("the item and the event pass", lambda: Path("items/file").exists() and lines("got") == ["content"])
+
+
+def a_query_waits_until_its_timeout(stage: Stage) -> None:
+    a = Cramped(stage, "query=echo $SERF_QUERY_NAME | tee -a got")
+    with a.limit("nproc", 1):
+        a.peer.call("query", "--timeout", "500ms", "--node", "a", "short")
+        within("it is given up", lambda: "before the query 'short' timed out" in a.log.read_text())
+        stage.spawn("query", [sys.argv[1], "query", "--rpc-addr", f"{a.peer.ip}:7373", "--timeout", "80s", "--node", "a", "long"])
+        within("the next has come", lambda: "query: long" in a.log.read_text())
+
+    within("it is answered", lambda: "Response from 'a': long" in lines("query.log"))
+    assert lines("got") == ["long"]
+
+
+def the_wait_is_quiet_and_survives_a_restart(stage: Stage) -> None:
+    a = Cramped(stage, "user=cat >>got")
+    a.prlimit("--nproc=1:")
+    a.send(1, 2)
+    a.await_blocked()
+    within("both have come", lambda: a.log.read_text().count("user-event: deploy") == 2)
+    throughout(2, "it says so once", lambda: a.log.read_text().count("cannot start") == 1)
+
+    a.stop()
+    a.start("./as-user")
+    within("the next agent runs them", lambda: lines("got") == ["1", "2"])
+
+
+sys.argv[:2] = map(os.path.abspath, sys.argv[:2])
+play_side_by_side([
+    events_outwait_a_lack_of_processes, events_outwait_a_lack_of_descriptors, an_event_waits_if_only_the_shell_around_its_script_starts,
+    a_script_that_has_begun_never_runs_again, a_watch_gets_its_change_later, a_hook_that_cannot_start_neither_rejects_nor_accepts,
+    a_query_waits_until_its_timeout, the_wait_is_quiet_and_survives_a_restart])
