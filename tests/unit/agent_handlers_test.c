@@ -47,12 +47,12 @@ static bool respond(void *context, uint64_t query, struct hearsay_bytes answer, 
 static uint64_t judged_item;
 static unsigned judgements, approvals;
 
-static void judged(void *context, uint64_t item, bool is_good)
+static void judged(void *context, uint64_t item, enum verdict verdict)
 {
     (void)context;
     judged_item = item;
     judgements++;
-    approvals += is_good;
+    approvals += verdict == VERDICT_VALID;
 }
 
 static int start(void **state)
