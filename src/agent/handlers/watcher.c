@@ -5,6 +5,7 @@
 #include "agent/handlers/watcher.h"
 
 #include "agent/log/log.h"
+#include "agent/log/problems.h"
 #include "common/rpc/json.h"
 
 #include <hearsay/services.h>
@@ -12,7 +13,9 @@
 
 #define SERVICE_SELECTOR "service:"
 #define KV_SELECTOR "kv:"
-#define FAILURES_LISTED 8
+
+static const struct hearsay_problem_kind watch_failed = {
+    "watch-failed", HEARSAY_WARNING, false, "Read the script's output in that agent's log. It runs again at the next change or restart."};
 
 /* ---- life ---- */
 
@@ -97,37 +100,32 @@ void watcher_note_result(struct handler *r, const struct errand *e, const char *
         w = w->next;
     }
 
-    if (w != NULL && failure == NULL) {
-        w->failed_at = 0;
-    } else if (w != NULL) {
-        w->failed_at = w->failed_at != 0 ? w->failed_at : uv_now(r->h->loop);
+    if (w != NULL) {
+        failure = failure == NULL ? "" : failure;
         snprintf(w->failure, sizeof w->failure, "%.*s", (int)strcspn(failure, ":"), failure); /* the output may contain secrets */
     }
 }
 
-static void put_failure(const struct handlers *h, const struct watcher *w, struct text *items)
+void watcher_report_failures(const struct handlers *h)
 {
-    char *text = text_format("The last run for %.100s has failed: %s.", w->selector, w->failure);
-    json_item(items, FIELDS(field_str("text", text), field_uint("age_ms", uv_now(h->loop) - w->failed_at)));
-    free(text);
-}
-
-uint64_t watcher_list_failures(const struct handlers *h, struct text *items)
-{
-    uint64_t digest = 0;
+    const struct watcher *first = NULL;
     unsigned count = 0;
-
-    for (const struct handler *r = h == NULL ? NULL : h->first; r != NULL; r = r->next) {
-        bool is_problem = r->failing[0] != '\0'; /* that says it already */
-        for (const struct watcher *w = r->watchers; w != NULL && !is_problem; w = w->next) {
-            digest += w->failed_at;
-            if (w->failed_at != 0 && items != NULL && count < FAILURES_LISTED) {
-                count++;
-                put_failure(h, w, items);
+    for (const struct handler *r = h->first; r != NULL; r = r->next) {
+        bool is_failing = r->failing[0] != '\0'; /* that problem says it already */
+        for (const struct watcher *w = r->watchers; w != NULL && !is_failing; w = w->next) {
+            if (w->failure[0] != '\0' && count++ == 0) {
+                first = w;
             }
         }
     }
-    return digest;
+
+    if (first == NULL) {
+        problem_end(&watch_failed, "");
+    } else if (count == 1) {
+        problem_begin(&watch_failed, "", "The last run for %.100s has failed: %s.", first->selector, first->failure);
+    } else {
+        problem_begin(&watch_failed, "", "The last runs of %u watches have failed. For %.100s, %s.", count, first->selector, first->failure);
+    }
 }
 
 /* ---- drafts ---- */

@@ -31,8 +31,7 @@ struct watcher {
     struct json_t *told, *queued; /* the rows of the last run that has started, or NULL; those of errand while it waits */
     struct watcher_draft draft;
     bool was_too_large; /* its last state */
-    uint64_t failed_at; /* since when its runs have failed, in ms of the loop; 0 = the last one has not */
-    char failure[80];   /* how the last one did */
+    char failure[80];   /* how its last run has failed; "" = it has not */
 
     /* For delivery/watchers.c. */
     bool has_begun;
@@ -54,8 +53,8 @@ void watcher_warn_of_typo(const struct watcher *w);
 
 /* A run of this handler has ended; failure is NULL after a good one. Only runs of its watchers count. */
 void watcher_note_result(struct handler *r, const struct errand *e, const char *failure);
-/* Appends the items of the field "failed_watches" of the document "problems", unless items is NULL. Returns a digest of that list. */
-uint64_t watcher_list_failures(const struct handlers *h, struct text *items);
+/* Begins or ends the problem `watch-failed`, which is about all watchers together. */
+void watcher_report_failures(const struct handlers *h);
 
 /* Begins a draft. The caller appends each row to draft.input, and names it with watcher_add_row. */
 void watcher_begin_draft(struct watcher *w);

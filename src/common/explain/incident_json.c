@@ -134,7 +134,7 @@ void evidence_read(struct evidence *e, const char *member, const json_t *documen
     }
 
     read_notes(e, observer, FACT_ORPHAN, json_object_get(document, "orphaned_scripts"), written_ms);
-    read_notes(e, observer, FACT_WATCH_FAILED, json_object_get(document, "failed_watches"), written_ms);
+    read_notes(e, observer, FACT_WATCH_FAILED, json_object_get(document, "failed_watches"), written_ms); /* of members that run 0.13.0 */
     read_notes(e, observer, FACT_HANDLER_TIMEOUT, json_object_get(document, "timed_out_handlers"), written_ms);
     read_notes(e, observer, FACT_HANDLER_FAILED, json_object_get(document, "failed_handlers"), written_ms);
     read_notes(e, observer, FACT_HANDLER_BUSY, json_object_get(document, "busy_handlers"), written_ms);
