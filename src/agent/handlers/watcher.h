@@ -35,6 +35,7 @@ struct watcher {
 
     /* For delivery/watchers.c. */
     bool has_begun;
+    bool is_woken;                /* a key with its prefix has changed since its last look */
     uint64_t index;               /* of the last change that it has noticed */
     uint64_t first_ms, latest_ms; /* the changes that no state has covered yet; 0 = there are none */
     bool must_hurry;              /* a change has spoiled the last draft */
