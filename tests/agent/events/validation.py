@@ -14,6 +14,7 @@ from pathlib import Path
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from clients import HANDSHAKE, OWN, RPC, get, read_until, rpc, send
 from stage import NET, Agent, Stage, play_side_by_side, within
+from wrong_clock import clock
 
 HOOK = "judge:tx=read -r text; echo $text >>asked; until [ -e go ] || [ ! -e config ]; do sleep .1; done; [ $text != forged ]"
 HANDLER = "user,events-missed=read -r text _; echo ${text:-missed-$HEARSAY_EVENT_NUMBER-$HEARSAY_EVENT_LAST_NUMBER} >>got"
@@ -119,7 +120,7 @@ def a_hook_that_the_stop_kills_has_rejected_nothing(stage: Stage) -> None:
 def a_stored_journal_has_its_events_validated(stage: Stage) -> None:
     shutil.copytree(SAMPLE, stage.work / "data")
     (stage.work / "go").touch()
-    cluster(stage, HOOK, HANDLER)
+    cluster(stage, HOOK, HANDLER, senders=0, **clock("@2027-01-01 00:00:00"))  # or its events would have expired
     expect("first", "last")
     assert words("asked") == ["first", "forged", "last"]
 
