@@ -296,7 +296,7 @@ static void a_handler_that_is_too_far_behind_is_told_which_events_it_lost(void *
     assert_true(set((const char *const[]){line, NULL}));
     for (uint64_t number = 1; number <= 9; number++) { /* the eighth would fit, but must not come before the gap */
         handlers_event(&handlers, &(struct hearsay_event){.type = HEARSAY_USER_EVENT, .name = "big", .from = "n2", .life = 7, .number = number,
-                                                          .last_number = number, .payload = {large, number < 8 ? sizeof large : 0}});
+                                                          .last_number = number, .ltime = 1, .payload = {large, number < 8 ? sizeof large : 0}});
         if (number == 8) {
             until_idle();
         }
