@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Starts the agent's child processes, and reaps them. It uses posix_spawn, because uv_spawn forks, and a fork stops the loop for a time that
- * grows with the store. Nothing else in the agent may start a process: this module reaps every child, since process 1 of a container also
- * inherits whatever loses its parent there.
+ * Starts the agent's child processes, and reaps them. It uses posix_spawn, because uv_spawn forks, and a fork stops the loop for a time
+ * that grows with the store. Nothing else in the agent may start a process: this module reaps every child, since process 1 of a container
+ * also inherits whatever loses its parent there.
  */
 #ifndef HEARSAY_AGENT_HANDLERS_CHILDREN_H
 #define HEARSAY_AGENT_HANDLERS_CHILDREN_H

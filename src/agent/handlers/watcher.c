@@ -124,7 +124,8 @@ void watcher_report_failures(const struct handlers *h)
     } else if (count == 1) {
         problem_begin(&watch_failed, "", "The last run for %.100s has failed: %s.", first->selector, first->failure);
     } else {
-        problem_begin(&watch_failed, "", "The last runs of %u watches have failed. For %.100s, %s.", count, first->selector, first->failure);
+        problem_begin(&watch_failed, "", "The last runs of %u watches have failed. For %.100s, %s.", count, first->selector,
+                      first->failure);
     }
 }
 
