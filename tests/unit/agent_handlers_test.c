@@ -179,6 +179,25 @@ static void only_a_good_end_answers_a_query(void **state)
     assert_int_equal(answers, 1);
 }
 
+static void a_script_inherits_no_signal_settings_and_leads_a_session(void **state)
+{
+    (void)state;
+    sigset_t blocked, before;
+    sigemptyset(&blocked);
+    sigaddset(&blocked, SIGUSR2);
+    sigprocmask(SIG_BLOCK, &blocked, &before);
+    void (*on_pipe)(int) = signal(SIGPIPE, SIG_IGN);
+
+    assert_true(set((const char *const[]){"query=[ $(grep -Ec '^Sig(Blk|Ign):.0+$' /proc/self/status) = 2 ] && printf yes",
+                                          "query=[ $(cut -d ' ' -f 6 /proc/$$/stat) = $$ ] && printf yes", NULL}));
+    handlers_query(&handlers, &(struct hearsay_event){.name = "q", .query = 77});
+    until_ran(2);
+
+    signal(SIGPIPE, on_pipe);
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    assert_int_equal(answers, 2);
+}
+
 static void a_wrong_list_changes_nothing(void **state)
 {
     (void)state;
@@ -444,6 +463,7 @@ int main(void)
         WITH_LOOP(judges_decide_by_their_exit_code),
         WITH_LOOP(handlers_take_turns_and_few_run_at_once),
         WITH_LOOP(only_a_good_end_answers_a_query),
+        WITH_LOOP(a_script_inherits_no_signal_settings_and_leads_a_session),
         WITH_LOOP(a_wrong_list_changes_nothing),
         WITH_LOOP(what_waits_and_runs_is_forgotten_in_the_end),
         cmocka_unit_test(a_handler_is_late_while_its_queue_keeps_growing),
