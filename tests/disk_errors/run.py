@@ -11,7 +11,8 @@ from typing import Iterator
 
 sys.dont_write_bytecode = True
 sys.path[1:1] = f'{sys.path[0]}/../lib', f'{sys.path[0]}/../power_loss'
-from failing_disk import Call, Fault, library
+from failing_disk import Call, Fault
+from preload import library
 from runner import OPTIONS, Trial, chance_of, option_parser, run_contained, run_sample, run_side_by_side
 from trial import ENDINGS, Prepared, fail_call, list_calls, prepare
 from workloads import WORKLOADS
@@ -64,7 +65,7 @@ def trials_of(name: str, prepared: Prepared, calls: list[Call]) -> Iterator[Tria
 
 def run_workloads() -> bool:
     os.umask(0o077)  # the agent warns of a keyring that others can read
-    library()
+    library('failing_disk')
     names = [name for name in OPTIONS.workloads or WORKLOADS if not (OPTIONS.light and WORKLOADS[name].is_heavy)]
 
     preparations = run_side_by_side(Trial(name, prepare, (WORKLOADS[name],)) for name in names)

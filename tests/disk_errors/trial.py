@@ -12,6 +12,7 @@ import disk
 from disk import Image
 from failing_disk import Call, FailingDisk, Fault
 from hosts import Failure, Host
+from known import Limitations
 from stage import soon
 from users import Operator, Repeated, ask, facts_of
 from workload import NEVER, Request, allowed, violations
@@ -20,7 +21,7 @@ from workloads import Workload
 ENDINGS = 'term', 'kill', 'repair-term', 'repair-kill', 'repeat-kill'
 CAUSES = {errno.ENOSPC: 'No space left|is full|disk-full', errno.EDQUOT: 'quota|is full|disk-full', errno.EIO: 'Input/output|I/O error|disk-failing'}
 DISK_PROBLEMS = 'disk-full', 'disk-failing', 'file-not-saved'
-LIMITATIONS = re.findall(r'^\[(.*)\]\n((?:.+\n)+)', re.sub('(?m)^#.*\n', '', Path(__file__).with_name('known.txt').read_text()), re.M)
+LIMITATIONS = Limitations(Path(__file__).with_name('known.txt'))
 
 
 class Prepared(NamedTuple):
@@ -28,10 +29,6 @@ class Prepared(NamedTuple):
     workload: type[Workload]
     images: list[Image]
     requests: list[Request]
-
-
-def limitation_of(finding: str) -> str | None:
-    return next((name for name, patterns in LIMITATIONS if any(re.search(pattern, finding) for pattern in patterns.splitlines())), None)
 
 
 def unread_but_replaced(calls: list[Call]) -> Iterator[str]:
@@ -86,7 +83,7 @@ class Run:
         return ' '.join(finding.replace(f'{self.host.root}/', '').split())
 
     def limitation_of(self, finding: str) -> str | None:
-        return limitation_of(f'{self.label}: {self.describe(finding)}')
+        return LIMITATIONS.name_of(f'{self.label}: {self.describe(finding)}')
 
     def await_none(self, when: str, complaints: Callable[[], list[str]]) -> None:
         """Does not wait for a known limitation to pass."""

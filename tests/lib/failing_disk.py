@@ -4,12 +4,10 @@
 #
 # A site is a kind of call on one file, such as "rename data/keyring.json" or "read items/.hearsay/ID.data". Calls are counted per site, so a
 # fault hits the same call in each run although threads race.
-import functools
-import os
-import subprocess
-import tempfile
 from pathlib import Path
 from typing import NamedTuple, Optional
+
+from preload import preloading
 
 
 class Fault(NamedTuple):
@@ -27,14 +25,6 @@ class Call(NamedTuple):
     has_failed: bool
 
 
-@functools.lru_cache
-def library() -> Path:
-    """Compiles it into the temporary folder. Call it before you start workers."""
-    path = Path(tempfile.mkdtemp()) / "failing_disk.so"
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", path, Path(__file__).with_suffix(".c"), "-ldl"], check=True)
-    return path
-
-
 class FailingDisk:
     """All files below `root`."""
 
@@ -45,8 +35,7 @@ class FailingDisk:
     def variables(self, fault: Optional[Fault], sync_ms: int = 0) -> list[str]:
         """The arguments for `env`. Slow syncs make the store's transactions large."""
         plan = f"{fault.first} {fault.calls} {fault.error} {fault.lasts:d} {fault.is_short:d} {fault.sites}" if fault else ""
-        sanitizer = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
-        return [f"LD_PRELOAD={library()}", f"FAILING_DISK={sync_ms} {self.root}", f"FAILING_DISK_FAULT={plan}", f"ASAN_OPTIONS={sanitizer}"]
+        return [*preloading("failing_disk"), f"FAILING_DISK={sync_ms} {self.root}", f"FAILING_DISK_FAULT={plan}"]
 
     def calls(self) -> list[Call]:
         lines = self.journal.read_text().split("\n")[:-1]

@@ -9,8 +9,9 @@ from typing import Iterable, Iterator
 
 import disk
 from disk import Entry, Image
-from failing_disk import Fault, library
+from failing_disk import Fault
 from hosts import Host
+from preload import library
 from recording import Operation
 from runner import Trial
 from trials import Recording, boot_alone, boot_damaged, boot_together, cut_repeatedly, fail_calls, orphaned_names
@@ -63,7 +64,7 @@ def live(recorded: Recording, options: Namespace, chance: random.Random) -> Iter
 
 
 def errors(recorded: Recording, options: Namespace, chance: random.Random) -> Iterator[Trial]:
-    library()
+    library('failing_disk')
     _, operations = recorded
     for number in (0, 1):
         for first in range(1, 1 + sum(operation.kind in ('write', 'sync', 'rename') for operation in operations[number])):

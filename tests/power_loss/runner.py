@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Chooses trials and runs them side by side, each in a network of its own. tests/disk_errors uses it too."""
+"""Chooses trials and runs them side by side, each in a network of its own. tests/disk_errors and tests/call_errors use it too."""
 from __future__ import annotations
 
 import argparse
