@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Some values of the probe options are within their ranges, but break failure detection. Earlier releases accepted them, so a node must
+ * Some values of the probe options are within their ranges, but break failure detection. They are no reason to stop a host, so a node must
  * still start. It replaces these values, and records each for the list of problems.
  */
 #ifndef HEARSAY_DETECTOR_CORRECTIONS_H

@@ -4,7 +4,7 @@
  * number in the member's alive claims. A process that hears of another life under its name raises its incarnation, so its own life
  * spreads like any claim.
  *
- * Serf and earlier releases pass claims on without the life. A node then keeps the life that it knew, but clears its lowest bit to mark it
+ * Serf and memberlist pass claims on without the life. A node then keeps the life that it knew, but clears its lowest bit to mark it
  * as unconfirmed. It does not pass that life on, and asks the member at their next ping.
  */
 #ifndef HEARSAY_MEMBERSHIP_LIVES_H

@@ -4,7 +4,7 @@
  * after its owner died, and rumours sent there would merge the two clusters. So the mark comes first in the datagram. A node ignores the
  * rest if the mark names another recipient, or a sender that it does not know.
  *
- * memberlist, Serf and earlier releases read a mark as a suspicion of a member without a name, and ignore it.
+ * memberlist and Serf read a mark as a suspicion of a member without a name, and ignore it.
  */
 #ifndef HEARSAY_MEMBERSHIP_RECIPIENT_H
 #define HEARSAY_MEMBERSHIP_RECIPIENT_H

@@ -14,11 +14,11 @@ static const struct problem_rule rule_no_hub = {
     .after_us = 8 * PROBLEM_SECOND};
 static const struct problem_rule rule_hubs_apart = {
     .kind = {"hubs-apart", HEARSAY_WARNING, false,
-             "Open the gossip port between all hubs, in both directions. Check that the other hub runs hearsay 0.7.0 or later."},
+             "Open the gossip port between all hubs, in both directions. Check that the other hub runs hearsay with extensions on."},
     .after_us = 15 * PROBLEM_SECOND};
 static const struct problem_rule rule_member_without_hub = {
     .kind = {"member-without-hub", HEARSAY_WARNING, false,
-             "Upgrade it to hearsay 0.7.0 or later, with extensions on. If it runs that already, look for no-hub there."},
+             "Run hearsay there, with extensions on. If it runs that already, look for no-hub there."},
     .after_us = 15 * PROBLEM_SECOND};
 
 struct hub_census {
@@ -97,7 +97,7 @@ static bool check_other_hubs(struct hearsay_problems *list, const struct hearsay
     return has_all;
 }
 
-/* Every member of this release dials a hub, so older ones show by their missing route. */
+/* Every hearsay member dials a hub, so the others show by their missing route. */
 static void report_members_without_hub(struct hearsay_problems *list, const struct hearsay_node *node)
 {
     struct hearsay_member m;
@@ -105,7 +105,7 @@ static void report_members_without_hub(struct hearsay_problems *list, const stru
     for (size_t position = 0; reported <= HEARSAY_PROBLEMS_OF_A_KIND && hearsay_next_member(node, &position, &m);) {
         if (counts_for_hubs(&m) && !address_is_virtual(&m.address) && !views_hub_reaches(node, &m)) {
             REPORT_PROBLEM(list, &rule_member_without_hub, m.name, "Member ", m.name,
-                           " is connected to no hub, so it misses the members behind hubs. It may run Serf or an older release.");
+                           " is connected to no hub, so it misses the members behind hubs. It may run Serf.");
             reported++;
         }
     }

@@ -449,7 +449,7 @@ static hearsay_err queue_set_rows(struct set_sync *s, struct hearsay_bytes body)
     return is_kept ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
 }
 
-/* Reports the row that has failed at the peer. Older versions name no row. */
+/* Reports the row that has failed at the peer. */
 static void on_flaw(struct set_sync *s, struct turn *turn, struct reader body)
 {
     uint8_t type = reader_u8(&body);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Observes what decides how messages travel: the size of the cluster, loss, distance, mass joins and older peers. The other parts report
- * their evidence here, and route.h draws the conclusions.
+ * Observes what decides how messages travel: the size of the cluster, loss, distance, mass joins and peers such as Serf. The other parts
+ * report their evidence here, and route.h draws the conclusions.
  */
 #ifndef HEARSAY_SPREAD_CONDITIONS_H
 #define HEARSAY_SPREAD_CONDITIONS_H
@@ -49,8 +49,8 @@ enum condition {
     WHEN_LAST = WHEN_BACKLOG
 };
 
-/* What an older peer can lack: offers of events by id, numbered events, the rings, generations, or the relaying of bursts of writes.
- * wire/ability_bits.h has the matching bits. */
+/* What Serf, memberlist or a member with other options can lack: offers of events by id, numbered events, the rings, generations, or the
+ * relaying of bursts of writes. wire/ability_bits.h has the matching bits. */
 enum peer_lack { LACKS_OFFERS, LACKS_NUMBERS, LACKS_RINGS, LACKS_LIVES, LACKS_FEEDS, PEER_LACKS };
 
 struct conditions {

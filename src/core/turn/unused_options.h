@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The options that a node was given, but cannot honour together with its other options. Earlier releases accepted them, so the node still
+ * The options that a node was given, but cannot honour together with its other options. They do no harm, so the node still
  * starts, and reports them as problems.
  */
 #ifndef HEARSAY_TURN_UNUSED_OPTIONS_H

@@ -26,9 +26,9 @@ enum item_message_kind {
     ITEM_MESSAGE_PIECE = 8 /* number: the piece; body: its bytes */
 };
 /* Flags of an entry. OFFERS_EXTENDED offers an item whose manifest has version 2. With CLOCK, the entry holds a wall clock instead of an
- * id. Nodes of 0.2.0 ignore these two. */
+ * id. */
 enum { ITEM_MESSAGE_OFFERS = 1, ITEM_MESSAGE_LACKS = 2, ITEM_MESSAGE_OFFERS_EXTENDED = 4, ITEM_MESSAGE_CLOCK = 8 };
-enum { ITEM_MESSAGE_OFFERS_NOTICE = 16 }; /* nodes up to 0.3.0 ignore it */
+enum { ITEM_MESSAGE_OFFERS_NOTICE = 16 };
 /* Flags of WANT. ACKS acknowledges the offer or one piece. WITHHOLDS: the sender passes nothing on before it has judged the item. */
 enum { ITEM_MESSAGE_ACKS = 1, ITEM_MESSAGE_WITHHOLDS = 2 };
 

@@ -151,8 +151,8 @@ static void open_feed(struct feeds *f, struct turn *turn, struct feed *feed)
     }
 }
 
-/* A member has several feeders, so it fetches a value of medium size from one of them. There are two exceptions. Older members fetch only
- * one value in a round trip. And our own writes travel whole, because this node may leave, or accept no connections. */
+/* A member has several feeders, so it fetches a value of medium size from one of them. There are two exceptions. Until its first standing,
+ * we do not know that it fetches many at once. And our own writes travel whole, because this node may leave, or accept no connections. */
 static bool is_only_offered(const struct feeds *f, const struct feed *feed, const struct queued_write *write, uint32_t size)
 {
     bool takes_medium = !f->exchange->peers.list[feed->peer].is_pipelined || write->from == PEERS_NONE;

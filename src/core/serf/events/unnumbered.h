@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Repeats events for the members that have no sequence numbers, and so cannot notice a gap. Serf gets copies, as often as it would send
- * them itself. A member of 0.2.0 gets offers of ids, and asks for those that it lacks.
+ * them itself. A member without extensions gets offers of ids, and asks for those that it lacks.
  */
 #ifndef HEARSAY_SERF_UNNUMBERED_H
 #define HEARSAY_SERF_UNNUMBERED_H

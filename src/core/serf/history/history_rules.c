@@ -59,7 +59,7 @@ const struct history_traits *history_rules_traits(enum history_kind kind)
                 .fact_lifetime_us = HOUR_US,
                 .sender_lifetime_us = 24 * HOUR_US,
                 .has_lifetime_option = true,
-                .entry_lifetime_min_us = 5 * MINUTE_US, /* members of older versions fetch them for this long */
+                .entry_lifetime_min_us = 5 * MINUTE_US, /* members without extensions fetch them for this long */
                 .fixed_bytes = 64 << 20,
                 .entry_cost_min = 16 << 10,
                 .backlog_us = MINUTE_US,
