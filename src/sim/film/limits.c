@@ -33,7 +33,7 @@ static bool allows_size(const struct scenario *scenario, char *error, size_t siz
 
 static bool is_offered(const char *option)
 {
-    static const char *const offered[] = {"store", "store_mode", "store_fanout", "store_eager", "eager", "rings"};
+    static const char *const offered[] = {"store", "store_mode", "store_fanout", "store_interval_ms", "store_eager", "eager", "rings"};
     for (size_t i = 0; i < sizeof offered / sizeof offered[0]; i++) {
         if (strcmp(offered[i], option) == 0) {
             return true;
@@ -47,6 +47,10 @@ static bool allows_options(const struct scenario *scenario, char *error, size_t 
     for (size_t i = 0; i < scenario->option_count; i++) {
         if (!is_offered(scenario->options[i].name)) {
             (void)snprintf(error, size, "a film cannot set the option %s" ELSEWHERE, scenario->options[i].name);
+            return false;
+        }
+        if (strcmp(scenario->options[i].name, "store_interval_ms") == 0 && scenario->options[i].value < FILM_INTERVAL_MS_LEAST) {
+            (void)snprintf(error, size, "store_interval_ms is at least %d in a film" ELSEWHERE, FILM_INTERVAL_MS_LEAST);
             return false;
         }
     }

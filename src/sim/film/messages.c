@@ -9,6 +9,8 @@
 #include "core/wire/frames.h"
 #include "core/wire/packet.h"
 
+#include <string.h>
+
 #define FRAME_HEAD_BYTES 9
 #define LEVEL_BITS 4u /* each node of the tree has 16 children */
 #define PRINT_BYTES 4
@@ -169,8 +171,9 @@ static void write_stream(struct text *out, struct hearsay_bytes bytes)
     }
 }
 
-void film_messages_write(struct text *out, struct hearsay_bytes bytes, bool is_stream)
+bool film_messages_write(struct text *out, struct hearsay_bytes bytes, bool is_stream)
 {
+    size_t begun = out->size;
     text_puts(out, "[");
     if (is_stream) {
         write_stream(out, bytes);
@@ -178,4 +181,5 @@ void film_messages_write(struct text *out, struct hearsay_bytes bytes, bool is_s
         write_datagram(out, bytes);
     }
     text_puts(out, "]");
+    return strstr(out->data + begun, "\"store") != NULL;
 }

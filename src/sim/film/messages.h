@@ -17,8 +17,8 @@
 
 #include "common/text.h"
 
-/* Appends a JSON array. */
-void film_messages_write(struct text *out, struct hearsay_bytes bytes, bool is_stream);
+/* Appends a JSON array. Returns true if a message of the store is in it. */
+bool film_messages_write(struct text *out, struct hearsay_bytes bytes, bool is_stream);
 /* Nodes are called n1, n2 …, and keys w1, w2 …. Returns the number counted from 0. */
 int film_number_of(struct hearsay_bytes name);
 

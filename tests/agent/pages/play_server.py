@@ -41,7 +41,15 @@ def a_film_shows_how_repair_descends_the_tree(stage):
     assert steps[0] == {"is": "children", "depth": 0, "index": 0}, steps
     leaf = next(step for step in steps if step["is"] == "keys")
     assert leaf["depth"] > 0 and leaf["index"] < 16 ** leaf["depth"] and 0 < leaf["count"] < 100, "only a part of the 600 keys is listed"
-    assert [r["node"] for r in records if r["is"] == "key"] == [2]
+    (key,) = (r for r in records if r["is"] == "key")
+    assert key["node"] == 2 and key["place"] >> 32 - 4 * leaf["depth"] == leaf["index"], "the key lies below that leaf"
+
+
+def a_film_tells_when_a_write_enters_each_tree(stage):
+    records = Server(stage).film({**SMALL, "faults": SMALL["faults"][:1]})["records"]
+    roots = [r for r in records if r["is"] == "root"]
+    assert sorted(r["node"] for r in roots) == list(range(8)) and len({(r["hash"], r["count"]) for r in roots}) == 1, roots
+    assert min(r["t"] for r in roots) > max(r["t"] for r in records if r["is"] == "key")
 
 
 def options_take_the_words_of_the_agent(stage):
@@ -72,13 +80,14 @@ def each_mode_has_one_colour(stage):
 
 
 def the_heaviest_choice_of_the_menus_is_within_the_limits(stage):
-    """Loss raises false suspicions, whose packets soon fill a film."""
+    """Loss raises false suspicions, whose packets would fill the film of the longest race."""
     server = Server(stage)
     menus = dict(re.findall(r'<select id="(\w+)">(.*)</select>', server.ask("")[1]))
-    race = {"nodes": int(menus["nodes"].split(">")[-1]), "loss": float(menus["loss"].split('"')[-2]), "duration": 20, "jitter": 0.02,
+    race = {"nodes": int(menus["nodes"].split(">")[-1]), "loss": float(menus["loss"].split('"')[-2]), "duration": 60, "jitter": 0.02,
             "options": {"store": 1, "store_eager": 0}, "faults": [{"at": 5.5, "fault": "write", "nodes": "1-1"}]}
     status, text = server.ask("film?from=5000000", {**SMALL, **race})
     assert status == 200, text
+    assert {r["is"] for r in json.loads(text)["records"]} == {"packet", "key", "root"}
 
 
 def each_limit_has_its_refusal(stage):
@@ -88,6 +97,7 @@ def each_limit_has_its_refusal(stage):
         ({"warm": False}, '"warm": true'), ({"seed": -1}, '"seed" must be a whole number'),
         ({"options": {"probe_interval_ms": 10}}, "the option probe_interval_ms"), ({"options": {"store_mode": 4}}, '"store_mode" is refused'),
         ({"options": {"store_mode": "fast"}}, "push, pull or push-pull"), ({"options": {"store_fanout": True}}, "whole number"),
+        ({"options": {"store_interval_ms": 249}}, "at least 250"),
         ({"faults": [{"fault": "join", "nodes": 100000}]}, "shows only"), ({"faults": [{"fault": "write", "every": 0.001}]}, '"every"'),
         ({"faults": [{"fault": "write", "rate": 1e6}]}, "at most 3750 keys"), ({"faults": [{"fault": "write", "bytes": 1001}]}, "1000 bytes"),
         ({"faults": [{"fault": "freeze"}] * 65}, "at most 64 faults"), ({"faults": [{"fault": "freeze", "nodes": "9-9"}]}, "only 8"),
@@ -157,4 +167,5 @@ def the_picture_of_the_readme_can_be_made_again(stage):
 play([a_film_is_the_run_of_sim_cluster, the_heaviest_choice_of_the_menus_is_within_the_limits, each_limit_has_its_refusal,
       options_take_the_words_of_the_agent, a_restarted_node_learns_who_has_failed_meanwhile, each_mode_has_one_colour,
       odd_scenarios_get_a_film_or_a_refusal, a_measurement_is_the_run_of_sim_spread, a_run_that_0_6_0_has_saved_opens,
-      the_commands_name_what_is_wrong, the_picture_of_the_readme_can_be_made_again, a_film_shows_how_repair_descends_the_tree])
+      the_commands_name_what_is_wrong, the_picture_of_the_readme_can_be_made_again, a_film_shows_how_repair_descends_the_tree,
+      a_film_tells_when_a_write_enters_each_tree])

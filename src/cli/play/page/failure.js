@@ -178,7 +178,7 @@ export const failure = {
     const others = [...run.scenario.faults.flatMap(linesOfFault), ...linesOfReturns(run, probes)];
     const lines = [...others, ...steps.map((s) => ({t: s.from, text: s.text}))];
     const moments = [...others.map((line) => line.t), ...steps.map((s) => s.until), ...shown.map((p) => p.arrives)];
-    return {run, probes, shown, others, lines, moments, focus: shown, end: Infinity};
+    return {run, probes, shown, others, lines, moments, packets: run.packets, focus: shown, end: Infinity};
   },
 
   summary(story, now) {
@@ -239,9 +239,8 @@ export const failure = {
       if (probe) show(probe, probe.steps.at(-1).until);
     };
     document.querySelectorAll('.card').forEach((card, k) => {
-      card.onclick = (event) => {
+      card.onclick = () => {
         const probe = probeAt(player.story, player.now);
-        event.stopPropagation();
         show(probe, probe.steps[k].until);
       };
     });

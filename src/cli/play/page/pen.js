@@ -2,6 +2,7 @@
 //
 // Draws on one canvas, in CSS pixels and with the colours of style.css. A point is [x, y]. The pen remembers where it has drawn packets,
 // so that a click can find them.
+import {isSamePacket} from './run.js';
 import {name} from './words.js';
 
 export const TAU = 2 * Math.PI;
@@ -34,6 +35,8 @@ export function put(element, property, value) {
 const pens = new Map();
 
 export class Pen {
+  static marked; // the packet that the user is reading
+
   static of(canvas) {
     if (!pens.has(canvas)) pens.set(canvas, new Pen(canvas));
     return pens.get(canvas);
@@ -139,6 +142,7 @@ export class Pen {
     const from = beside(packet.node, r), done = clamp((t - packet.t) / (packet.arrives - packet.t));
     const hasEnded = packet.isLost && done >= lostAt, tip = mix(from, beside(packet.to, -r), hasEnded ? lostAt : done);
 
+    if (isSamePacket(packet, Pen.marked)) this.#mark(from, tip);
     if (hasEnded) {
       this.line([from, tip], colour, width, dash);
       this.cross(tip, 2 + width, 'bad', Math.max(1, width));
@@ -149,9 +153,18 @@ export class Pen {
     return mix(from, tip, 0.55);
   }
 
-  packetAt(point) {
+  // A mark shows fully, also on a faded packet.
+  #mark(from, tip) {
+    this.g.save();
+    this.g.globalAlpha = 1;
+    this.line([from, tip], 'warn', 9);
+    this.dot(tip, 11, null, 'ink', 2);
+    this.g.restore();
+  }
+
+  packetAt(point, reach) {
     const gap = (flight) => distanceToLine(point, flight.from, flight.tip);
-    return this.flights.filter((flight) => gap(flight) < 10).sort((a, b) => gap(a) - gap(b))[0]?.packet;
+    return this.flights.filter((flight) => gap(flight) < reach).sort((a, b) => gap(a) - gap(b))[0]?.packet;
   }
 }
 

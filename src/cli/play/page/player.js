@@ -8,17 +8,16 @@
 //   example, background    its scenario, and the faults that Clear keeps
 //   kinds, accepts         which loaded scenarios it can show
 //   variants               the runs that it needs for a scenario
-//   read                   the story of these runs: lines of text, moments to step to, packets to slow down for, and its end
+//   read                   the story of these runs: lines of text, moments to step to, the packets that it draws, those to slow down for, and its end
 //   summary, draw          the story at one time, as sentences and as a picture
 //   showSettings, connect  its own controls
+//   actionAt               what a click at a point of a canvas would do, if the scene has such actions
 import {reducedMotion} from './pen.js';
-import {Run, countUntil, endOf} from './run.js';
+import {Run, countUntil, endOf, ending, inMilliseconds} from './run.js';
 
 const NETWORK = {warm: true, latency: 0.07, jitter: 0.02}; // so slow that people can see packets
 const FAULTS_MOST = 64;
 const SLOW = 0.12, FAST = 4, QUIET_SPAN = 2, STILL_SPAN = 1.5;
-
-const inMilliseconds = (t) => Math.round(t * 1000) / 1000;
 
 export class Player {
   now = 0;
@@ -26,8 +25,9 @@ export class Player {
   jobs = 0; // that wait for the simulator
   #queue = Promise.resolve();
   #stillFor = 0;
+  #kept = new Map(); // by scene, what the user has left there
 
-  // view has draw(), and tell(text, isError) for notices.
+  // view has draw(), and tell(text, {isError, offer}) for notices.
   constructor(view) {
     this.view = view;
   }
@@ -61,7 +61,7 @@ export class Player {
   fail(error) {
     this.isPaused = true;
     if (this.story) this.scene.showSettings(this.scenario);
-    this.view.tell(error.message, true);
+    this.view.tell(error.message, {isError: true});
     if (error.name !== 'Error') reportError(error); // no refusal, but a fault of this page
   }
 
@@ -70,7 +70,24 @@ export class Player {
     const story = scene.read(runs), isFilmed = (t) => t >= scene.begin && t <= scenario.duration;
     story.lines = story.lines.filter((line) => isFilmed(line.t)).sort((a, b) => a.t - b.t);
     story.moments = story.moments.filter(isFilmed).sort((a, b) => a - b).map((t) => ({t}));
+    this.#keep();
     Object.assign(this, {scene, scenario, runs, story});
+  }
+
+  #keep() {
+    const {scene, scenario, runs, story, now, isPaused} = this;
+    if (story) this.#kept.set(scene, {scenario, runs, story, now, isPaused});
+  }
+
+  // What outlasts a reload of a scene, or undefined. The simulator can make the rest again.
+  workOf(scene) {
+    this.#keep();
+    const {scenario, now, isPaused} = this.#kept.get(scene) ?? {};
+    return scenario && {scenario, now, isPaused};
+  }
+
+  restoreWork(scene, work) {
+    this.#kept.set(scene, work);
   }
 
   // With reduced motion, a scene opens with its result and stands still.
@@ -82,21 +99,43 @@ export class Player {
     this.now = this.isPaused ? this.story.moments.at(-1)?.t ?? scene.begin : scene.begin;
   }
 
-  showExample(scene) {
-    this.later(() => this.open(scene, {...NETWORK, duration: scene.begin + scene.span, ...scene.example}));
+  openExample(scene) {
+    return this.open(scene, {...NETWORK, duration: scene.begin + scene.span, ...scene.example});
+  }
+
+  // Shows a scene as the user has left it.
+  async resume(scene) {
+    if (scene === this.scene) return;
+    const work = this.#kept.get(scene);
+    if (!work) return this.openExample(scene);
+
+    this.#keep();
+    if (!work.story) await this.#film(scene, work.scenario, scene.begin);
+    Object.assign(this, {scene, ...work});
+    scene.showSettings(work.scenario);
+    this.view.tell('');
   }
 
   // Such a scene has only summary, draw and connect. Without a story, the time stands still.
   showWithoutFilm(scene) {
+    this.#keep();
     Object.assign(this, {scene, story: undefined});
   }
 
+  // The new run does not inherit the time by which playing has lengthened the old one.
   restart(edit) {
-    this.later(() => this.story && this.open(this.scene, edit(this.scenario)));
+    this.later(async () => {
+      if (!this.story) return;
+
+      const {scene} = this, scenario = edit(this.scenario);
+      const changes = scenario.faults.flatMap((f) => [f.at, endOf(f)]).filter((t) => t <= scenario.duration);
+      const needed = Math.floor(Math.max(scene.begin, ...changes)) + scene.span;
+      await this.open(scene, {...scenario, duration: Math.max(scene.begin + scene.span, Math.min(scenario.duration, needed))});
+    });
   }
 
-  // An action in the past drops the faults that have not begun yet.
-  #act(edit) {
+  // edit(faults, at) returns the new faults. An action in the past drops those that have not begun yet.
+  act(edit) {
     this.later(async () => {
       const {scene, scenario} = this, at = inMilliseconds(this.now + 0.002);
       if (at >= scene.longest) throw new Error('This run has reached its end. Rewind it, or press Clear.');
@@ -111,16 +150,11 @@ export class Player {
     });
   }
 
-  add(fault) {
-    this.#act((faults, at) => [...faults, {at, ...fault}]);
-  }
-
   // Ends the fault if it is going on, and else begins it.
   toggle(fault) {
-    this.#act((faults, at) => {
+    this.act((faults, at) => {
       const going = faults.find((f) => f.fault === fault.fault && f.nodes === fault.nodes && f.others === fault.others && at < endOf(f));
-      if (!going) return [...faults, {at, ...fault}];
-      return faults.map((f) => f === going ? {...f, for: inMilliseconds(at - f.at)} : f);
+      return going ? ending(faults, going, at) : [...faults, {at, ...fault}];
     });
   }
 

@@ -7,7 +7,7 @@ import {countUntil, message, nodeOf, rangeOf, underWay} from './run.js';
 import {count, name, number} from './words.js';
 
 const MODES = [{mode: 'push', motto: 'informed nodes tell'}, {mode: 'pull', motto: 'everybody asks'}, {mode: 'push-pull', motto: 'both in one call'}];
-const BEGIN = 5, WRITE_AT = 5.5, GLIDE = 0.35;
+const BEGIN = 5, WRITE_AT = 5.5, GLIDE = 0.35, NODE_REACH = 9;
 export const places = {}; // of the nodes, as last drawn, by mode
 
 const write = (node) => ({at: WRITE_AT, fault: 'write', nodes: rangeOf(node)});
@@ -69,6 +69,9 @@ function drawHead(pen, {mode, motto}) {
   if (mode === 'pull') pen.arrow([right - 13, 24], [left + 13, 24], 'dim', 1.2, [3, 3]);
   if (mode === 'push-pull') pen.arrow([right - 13, 24], [left + 13, 24], mode, 2.5);
 }
+
+// A request is drawn only while its sender does not know.
+const drawnOf = ({copies, calls, heard}) => [...copies, ...calls.filter((p) => !(heard[p.node]?.t <= p.arrives))];
 
 function drawPackets(pen, race, at, size, now) {
   for (const p of underWay(race.calls, now, 0.05)) {
@@ -145,6 +148,12 @@ function choose(select, value) {
   select.value = value;
 }
 
+function restart(player, origin) {
+  const nodes = +$('nodes').value, options = {store_fanout: +$('fanout').value, store_eager: +$('eager').checked};
+  const changes = {nodes, loss: +$('loss').value, faults: [write(origin % nodes)]};
+  player.restart((scenario) => ({...scenario, ...changes, options: {...scenario.options, ...options}}));
+}
+
 export const rumour = {
   begin: BEGIN,
   span: 15,
@@ -161,7 +170,7 @@ export const rumour = {
     const races = runs.map(readRace), {round, scenario, keys} = runs[0], origin = keys[0]?.node;
     const doneAt = Math.max(...races.map((race) => race.doneAt));
     const lastRound = Math.max(1, Math.ceil((Math.min(doneAt, scenario.duration) - WRITE_AT) / round));
-    if (origin === undefined) return {races, lastRound, lines: [], moments: [], focus: [], end: BEGIN + 3};
+    if (origin === undefined) return {races, lastRound, lines: [], moments: [], packets: [], focus: [], end: BEGIN + 3};
 
     const ticks = range(lastRound + 1).map((k) => WRITE_AT + k * round).filter((t) => t < doneAt);
     const lines = [
@@ -170,7 +179,8 @@ export const rumour = {
       ...races.map((race) => ({t: race.doneAt, text: `With ${race.mode}, ${standing(race, race.doneAt)}.`})),
     ];
     const focus = lastRound <= 2 ? [{t: WRITE_AT, arrives: doneAt}] : [];
-    return {races, lastRound, origin, lines, moments: lines.map((line) => line.t), focus, end: doneAt + 1};
+    const packets = races.flatMap(drawnOf).sort((a, b) => a.t - b.t);
+    return {races, lastRound, origin, lines, moments: lines.map((line) => line.t), packets, focus, end: doneAt + 1};
   },
 
   summary({races, origin}, now) {
@@ -206,21 +216,12 @@ export const rumour = {
     $('origin').value = faults.length > 0 ? nodeOf(faults[0].nodes) : '';
   },
 
-  connect(player) {
-    const restart = (origin) => {
-      const nodes = +$('nodes').value, options = {store_fanout: +$('fanout').value, store_eager: +$('eager').checked};
-      const changes = {nodes, loss: +$('loss').value, faults: [write(origin % nodes)]};
-      player.restart((scenario) => ({...scenario, ...changes, options: {...scenario.options, ...options}}));
-    };
-    for (const id of ['fanout', 'nodes', 'loss', 'eager', 'origin']) $(id).onchange = () => restart(+$('origin').value);
+  actionAt(canvas, point) {
+    const gaps = places[canvas.id]?.map((place) => distance(place, point)) ?? [], gap = Math.min(...gaps), node = gaps.indexOf(gap);
+    return gap <= NODE_REACH ? {gap, words: `Start the rumour at ${name(node)}`, run: (player) => restart(player, node)} : undefined;
+  },
 
-    for (const {mode} of MODES) {
-      $(mode).addEventListener('click', (event) => {
-        const gaps = places[mode].map((point) => distance(point, [event.offsetX, event.offsetY])), nearest = Math.min(...gaps);
-        if (nearest > 9) return;
-        event.stopPropagation();
-        restart(gaps.indexOf(nearest));
-      });
-    }
+  connect(player) {
+    for (const id of ['fanout', 'nodes', 'loss', 'eager', 'origin']) $(id).onchange = () => restart(player, +$('origin').value);
   },
 };

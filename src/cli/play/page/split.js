@@ -1,81 +1,114 @@
 // SPDX-License-Identifier: MIT
 //
-// Scene 3: the network splits, both sides write, and it heals. Each node wears the newest keys that it has. tree.js draws the first
-// comparison after the healing.
+// Scene 3: the network splits, both sides write, and it heals. Each node wears the new keys that it has. tree.js draws the comparisons
+// that take the keys to the other side.
+import {chooseComparisons, findComparisons, findEqualRoots, findKeys, isOfTree, keysIn} from './arrivals.js';
+import {colourOf, drawKeys, lettersOf, listKeys} from './keys.js';
 import {$, Pen, TAU, clamp, distance, placeButtons, polar, put, range} from './pen.js';
-import {between, endOf, message, rangeOf, underWay} from './run.js';
+import {endOf, ending, rangeOf, underWay} from './run.js';
 import {drawComparison, drawRoots} from './tree.js';
 import {count, name, number, seconds} from './words.js';
 
-const NODES = 12, BEGIN = 40, KEYS_WORN = 4;
+const NODES = 12, BEGIN = 40, KEYS_WORN_LEAST = 4, DELIVERY_LINGERS = 0.25;
 const WALL = {fault: 'partition', nodes: '1-6'};
 const OLD_KEYS = {at: 1, fault: 'write', for: 10, rate: 100, bytes: 20}; // written before the scene begins
 
-const letterOf = (n) => String.fromCharCode(65 + n % 26);
-const colourOf = (n) => `key${n % KEYS_WORN}`;
-const saltOf = (packet) => packet.messages.find((m) => m.salt !== undefined)?.salt;
+// A write enters the tree once gossip has had time to spread it. With these options, gossip is over and the key is in the tree after
+// RIPE_AFTER seconds. With the agent's defaults, gossip would go on for 15 s, and often cross a healed split before any comparison.
+const OPTIONS = {store: 1, store_mode: 1, store_interval_ms: 250, store_eager: 0};
+const RIPE_AFTER = 3.2;
 
-// The first comparison that ends within this time. Its packets share a salt.
-function findComparison(run, from, until) {
-  const repair = between(run.repairs, from, until)[0];
-  if (!repair) return undefined;
+const isAcross = (a, b) => (a < NODES / 2) !== (b < NODES / 2);
+const wallAt = (faults, t) => faults.find((f) => f.fault === WALL.fault && f.at <= t && t < endOf(f));
+const ripeAt = (faults) => Math.max(...faults.filter((f) => f.fault === 'write').map((f) => f.at)) + RIPE_AFTER;
 
-  const before = between(run.packets, BEGIN, repair.t), isOfPair = (p) => [p.node, p.to].every((n) => n === repair.node || n === repair.with);
-  const last = before.findLast((p) => isOfPair(p) && p.node === repair.node && message(p, 'store-ask'));
-  if (!last) return undefined;
-
-  const packets = before.filter((p) => isOfPair(p) && saltOf(p) === saltOf(last));
-  const keyCount = before.filter((p) => p.node === repair.node && p.t <= packets[0].t).flatMap((p) => p.messages).findLast((m) => m.keys)?.keys;
-  return {repair, packets, keyCount};
+// Does the healing wait for the newest key to enter the trees?
+function isHealingDue(faults, t) {
+  const wall = wallAt(faults, t);
+  return wall !== undefined && Math.abs(endOf(wall) - ripeAt(faults.filter((f) => f.at <= t))) < 0.001;
 }
 
-// Each new key with its writer, and the time at which each node has it.
-function readKeys(run) {
-  const keys = new Map();
-  for (const {key, node, t} of run.keys) {
-    if (!keys.has(key)) keys.set(key, {id: key, n: keys.size, writer: node, t, since: range(NODES).fill(Infinity)});
-    keys.get(key).since[node] = t;
-  }
-  return [...keys.values()];
+function splitOrHeal(faults, at) {
+  const wall = wallAt(faults, at);
+  if (!wall) return [...faults, {at, ...WALL}];
+  return ending(faults, wall, isHealingDue(faults, at) ? at : Math.max(at, ripeAt(faults)));
 }
 
-function linesOfSplit({wall, healedAt, comparison, missing, equalAt}) {
-  const lines = [{t: wall.at, text: 'The network splits. Each side can still write, but it hears nothing of the other.'}];
-  if (missing.length === 0) return [...lines, {t: healedAt, text: 'The network heals. The stores do not differ, so there is nothing to repair.'}];
+function write(faults, at, node) {
+  const wall = wallAt(faults, at), isTooSoon = wall && endOf(wall) < at + RIPE_AFTER;
+  return [...isTooSoon ? ending(faults, wall, at + RIPE_AFTER) : faults, {at, fault: 'write', nodes: rangeOf(node)}];
+}
 
-  lines.push({t: healedAt, text: `The network heals, and the sides differ in ${count(missing.length, 'key')}. Now the nodes have to find that out.`});
-  if (!comparison) {
-    const text = 'The writes were so recent that gossip was still spreading them, so no Merkle comparison was needed. Leave the network split for longer.';
-    return [...lines, {t: equalAt, text}];
-  }
+// What follows one healing. A comparison belongs to the last healing before its end, since a quick split may interrupt it.
+// The trees are free for it from `freeAt` on.
+function readSplit({run, keys, comparisons}, wall, next, freeAt) {
+  const healedAt = endOf(wall), isAfter = (t) => healedAt <= t && t < (next ? endOf(next) : Infinity);
+  const missing = keys.filter((key) => key.t < healedAt && key.everywhereAt > healedAt);
+  const shown = chooseComparisons(comparisons.filter((c) => isAcross(...c.pair) && isAfter(c.until) && c.from > freeAt));
 
-  const {repair, packets, keyCount} = comparison, pair = `${name(repair.node)} and ${name(repair.with)}`;
-  const moved = keyCount ? `${number(repair.moved)} of ${count(keyCount, 'key')}` : count(repair.moved, 'key');
-  const result = `${pair} compared their Merkle trees, and moved ${moved} with ${count(repair.bytes, 'byte')}.`;
+  const firstAcross = (key) => key.by.filter((p) => isAcross(p.node, p.to)).sort((a, b) => a.arrives - b.arrives)[0];
+  const gossiped = missing.map((key) => ({key, packet: firstAcross(key)})).filter(({packet}) => packet && !isOfTree(packet) && isAfter(packet.t));
+
+  const everywhereAt = Math.max(healedAt, ...missing.map((key) => key.everywhereAt));
+  const equalAt = Math.max(findEqualRoots(run, everywhereAt), ...shown.map((c) => c.until + 1e-6));
+  return {wall, healedAt, missing, shown, gossiped, everywhereAt, equalAt: equalAt < (next?.at ?? Infinity) ? equalAt : Infinity};
+}
+
+const pairOf = ({pair}) => pair.map(name).join(' and ');
+
+function resultOf(comparison) {
+  const {moved, keyCount, bytes} = comparison;
+  const keys = keyCount ? `${number(moved.length)} of ${count(keyCount, 'key')}` : count(moved.length, 'key');
+  return `${pairOf(comparison)} compared their Merkle trees, and moved ${keys} with ${count(bytes, 'byte')}.`;
+}
+
+function linesOfSplit({wall, healedAt, missing, shown, gossiped, everywhereAt, equalAt}) {
+  const splits = {t: wall.at, text: 'The network splits. Each side can still write, but it hears nothing of the other.'};
+  if (missing.length === 0) return [splits, {t: healedAt, text: 'The network heals. The stores do not differ, so there is nothing to repair.'}];
+
+  const ends = `All ${NODES} nodes had the keys ${seconds(everywhereAt - healedAt)} after the healing, and their roots are equal again.`;
   return [
-    ...lines,
-    {t: packets[0].t, text: `${pair} see that their root hashes differ. They compare their trees, and descend only where the hashes differ.`},
-    {t: repair.t, text: result},
-    {t: Math.max(equalAt, repair.t + 1e-6), text: `${result} All ${NODES} nodes had the keys ${seconds(equalAt - healedAt)} after the healing.`},
+    splits,
+    {t: healedAt, text: `The network heals, and the stores differ in ${count(missing.length, 'key')}. Now the nodes have to find that out.`},
+    ...gossiped.map(({key, packet}) => ({
+      t: packet.t, text: `Gossip is still spreading the key ${lettersOf([key])}, and carries it from ${name(packet.node)} to ${name(packet.to)}.`,
+    })),
+    ...shown.flatMap((c) => [
+      {t: c.from, text: `${pairOf(c)} see that their root hashes differ. They compare their trees, and descend only where the hashes differ.`},
+      {t: c.until, text: resultOf(c)},
+    ]),
+    {t: equalAt, text: shown.length === 1 ? `${resultOf(shown[0])} ${ends}` : ends},
   ];
 }
 
-function drawKey(pen, point, key, isHere = true, size = 20) {
-  pen.box(point, size, size, isHere ? colourOf(key.n) : 'paper', isHere ? 'paper' : 'grey', 5);
-  if (isHere) pen.text(letterOf(key.n), [point[0], point[1] + 1], {size: size * 0.65, colour: 'paper', weight: 700});
-}
-
 function drawHolder(pen, worn, point, r, node, t) {
-  const size = r * 0.8;
   pen.computer(point, r, node);
-  worn.forEach((key, k) => drawKey(pen, [point[0] + (k - (worn.length - 1) / 2) * (size + 1), point[1] + r], key, key.since[node] <= t, size));
+  drawKeys(pen, worn, [point[0], point[1] + r * 0.5], {width: 3.4 * r, height: 1.4 * r, most: 0.84 * r}, (key) => key.since[node] <= t);
 }
 
-function drawSides({run, keys}, worn, comparison, now) {
-  const pen = Pen.begin('sides'), middle = pen.width / 2, r = clamp(pen.width / 20, 18, 25), isSplit = run.faults('partition', now).length > 0;
+// A packet that brings a node new keys stays for a moment, and says how they came. Returns the labels.
+function drawPackets(pen, {run, keys}, comparison, fly, now) {
+  return underWay(run.packets, now, DELIVERY_LINGERS).flatMap((p) => {
+    const brought = keys.filter((key) => key.by[p.to] === p);
+    if (brought.length > 0) {
+      const [colour, way] = isOfTree(p) ? ['relay', 'tree'] : [colourOf(brought[0]), 'gossip'];
+      return [[`${brought.length > 3 ? count(brought.length, 'key') : lettersOf(brought)} by ${way}`, fly(p, colour, 3), colour]];
+    }
+
+    if (now >= p.arrives + 0.04) return [];
+    if (comparison?.packets.includes(p)) return [['compare', fly(p, 'relay', 3), 'relay']];
+    const [copy] = keysIn(p, keys);
+    pen.faded(0.4, () => fly(p, copy ? colourOf(copy) : 'grey', 1));
+    return [];
+  });
+}
+
+function drawSides(story, worn, comparison, now) {
+  const {run} = story, pen = Pen.begin('sides'), middle = pen.width / 2, r = clamp(pen.width / 20, 18, 25);
+  const isSplit = wallAt(run.scenario.faults, now) !== undefined;
   const at = range(NODES).map((node) => {
     const [x, y] = polar([0, 0], 1, -(node + 0.5) / NODES * TAU);
-    return [middle + Math.sign(x) * 16 + x * (middle - 2 * r - 14), pen.height / 2 + y * (pen.height / 2 - r - 26)];
+    return [middle + Math.sign(x) * 16 + x * (middle - 2 * r - 14), pen.height / 2 - 6 + y * (pen.height / 2 - r - 26)];
   });
   pen.line([[middle, 16], [middle, pen.height - 16]], isSplit ? 'bad' : 'faint', isSplit ? 7 : 2, isSplit ? [] : [4, 10]);
 
@@ -83,14 +116,10 @@ function drawSides({run, keys}, worn, comparison, now) {
     const way = distance(at[p.node], at[p.to]), toWall = way * (middle - at[p.node][0]) / (at[p.to][0] - at[p.node][0]);
     return pen.flight(p, at, now, r + 3, colour, width, {lostAt: clamp((toWall - r - 11) / (way - 2 * r - 6)) || 0});
   };
-  for (const p of underWay(run.packets, now, 0.02)) {
-    const key = keys.find(({id}) => id === message(p, 'entry')?.key);
-    if (key) fly(p, colourOf(key.n), 2.5); else pen.faded(0.4, () => fly(p, 'grey', 1));
-  }
-  const labels = underWay(comparison?.packets ?? [], now, 0.06).map((p) => [message(p, 'entry') ? 'key' : 'compare', fly(p, 'relay', 3), 'relay']);
+  const labels = drawPackets(pen, story, comparison, fly, now);
 
   at.forEach((point, node) => {
-    if (comparison && [comparison.repair.node, comparison.repair.with].includes(node)) pen.dot(point, r + 5, null, 'relay', 3);
+    if (comparison?.pair.includes(node)) pen.dot(point, r + 5, null, 'relay', 3);
     drawHolder(pen, worn, point, r, node, now);
   });
   for (const label of labels) pen.pill(...label);
@@ -100,21 +129,35 @@ function drawSides({run, keys}, worn, comparison, now) {
     if (seen < NODES) pen.pill(`${name(node)} sees ${seen} of ${NODES}`, [side === 0 ? 66 : pen.width - 70, 16], 'bad', 11);
   });
 
-  const held = (node) => worn.filter((key) => key.since[node] <= now).map((key) => letterOf(key.n)).join(', ') || 'no new key';
+  const held = (node) => lettersOf(worn.filter((key) => key.since[node] <= now)) || 'no new key';
   placeButtons($('sides-nodes'), at, r, (node) => `Write a key at ${name(node)}, which has ${held(node)}`);
-  put($('wall'), 'textContent', isSplit ? 'Heal the network' : 'Split the network');
+
+  const heal = isHealingDue(run.scenario.faults, now) ? 'Heal at once' : 'Heal the network';
+  put($('wall'), 'textContent', isSplit ? heal : 'Split the network');
 }
 
 // The roots of the two nodes that will compare their trees, or else of one node from each side.
-function drawWaiting(pen, {run, keys}, worn, coming, now) {
-  const pair = coming ? [coming.repair.node, coming.repair.with].sort((a, b) => a - b) : [0, NODES - 1];
-  const differs = keys.some(({since}) => (since[pair[0]] <= now) !== (since[pair[1]] <= now));
+function drawWaiting(pen, {run, keys, shown}, drawNode, now) {
+  const pair = shown.find((c) => c.from > now)?.pair ?? [0, NODES - 1], differs = !run.hasSameRoot(...pair, now);
+  const hasSameKeys = keys.every(({since}) => (since[pair[0]] <= now) === (since[pair[1]] <= now));
 
-  let words = 'The same keys give the same root hash.';
-  if (differs) words = run.faults('partition', now).length > 0 ? 'The roots differ, but the split hides that.' : 'The roots differ until the keys arrive.';
+  let words = hasSameKeys ? 'The same keys give the same root hash.' : 'A new key enters the tree after about 3 s.';
+  if (differs) words = wallAt(run.scenario.faults, now) ? 'The roots differ, but the split hides that.' : 'The roots differ until both trees have the keys.';
 
-  drawRoots(pen, pair, differs, words, (point, node) => drawHolder(pen, worn, point, 24, node, now));
+  drawRoots(pen, pair, differs, words, drawNode);
   put(pen.canvas, 'ariaLabel', words);
+}
+
+// A comparison stays on show until the next split or write after its end.
+function comparisonAt({run, shown}, now) {
+  const comparison = shown.findLast((c) => c.from <= now);
+  return comparison && !run.scenario.faults.some((f) => comparison.until < f.at && f.at <= now) ? comparison : undefined;
+}
+
+// The newest keys, and all that some node has lacked since the last split began.
+function wornAt({splits}, written, now) {
+  const since = splits.findLast(({wall}) => wall.at <= now)?.wall.at ?? BEGIN;
+  return written.filter((key, i) => i >= written.length - KEYS_WORN_LEAST || key.everywhereAt > since);
 }
 
 export const split = {
@@ -123,58 +166,59 @@ export const split = {
   longest: 300,
   kinds: ['partition', 'write'],
   example: {
-    nodes: NODES, seed: 1, options: {store: 1, store_eager: 0},
+    nodes: NODES, seed: 1, options: OPTIONS,
     faults: [OLD_KEYS, {at: 41, ...WALL, for: 24}, {at: 42, fault: 'write', nodes: '2-2'}, {at: 43, fault: 'write', nodes: '10-10'}],
   },
   background: [OLD_KEYS],
 
-  accepts: ({nodes, faults}) => nodes === NODES && faults.every((f) => f.fault !== 'partition' || f.nodes === WALL.nodes),
+  accepts: ({nodes, faults}) => nodes === NODES && faults.every((f) => f.fault !== WALL.fault || f.nodes === WALL.nodes),
   variants: (scenario) => [{scenario}],
 
   read([run]) {
-    const keys = readKeys(run), walls = run.scenario.faults.filter((f) => f.fault === 'partition');
-    const splits = walls.map((wall, i) => {
-      const healedAt = endOf(wall), missing = keys.filter((key) => key.t < healedAt && Math.max(...key.since) > healedAt);
-      const equalAt = Math.max(...missing.flatMap((key) => key.since));
-      return {wall, healedAt, missing, equalAt, comparison: findComparison(run, healedAt, Math.min(equalAt + 1, walls[i + 1]?.at ?? Infinity))};
+    const keys = findKeys(run), comparisons = findComparisons(run, keys), walls = run.scenario.faults.filter((f) => f.fault === WALL.fault);
+    const splits = [], shown = [];
+    walls.forEach((wall, i) => {
+      splits.push(readSplit({run, keys, comparisons}, wall, walls[i + 1], shown.at(-1)?.until ?? 0));
+      shown.push(...splits[i].shown);
     });
 
     const writes = keys.map((key) => {
-      const reach = run.faults('partition', key.t).length > 0 ? 'only on its side of the split' : 'to all nodes';
-      return {t: key.t, text: `${name(key.writer)} writes the key ${letterOf(key.n)}. Gossip spreads it ${reach}.`};
+      const reach = wallAt(walls, key.t) ? 'only on its side of the split' : 'to all nodes';
+      return {t: key.t, text: `${name(key.writer)} writes the key ${lettersOf([key])}. Gossip spreads it ${reach}.`};
     });
-    const lines = [...splits.flatMap(linesOfSplit), ...writes], focus = splits.flatMap((s) => s.comparison?.packets ?? []);
-    const moments = [...lines.map((line) => line.t), ...run.keys.map((k) => k.t), ...focus.map((p) => p.arrives)];
-    return {run, keys, splits, lines, moments, focus, end: Infinity};
+    const lines = [...splits.flatMap(linesOfSplit), ...writes];
+    const focus = [...shown.flatMap((c) => c.packets), ...splits.flatMap((s) => s.gossiped.map(({packet}) => packet))];
+    const moments = [...new Set([...lines.map((line) => line.t), ...run.keys.map((k) => k.t), ...focus.map((p) => p.arrives)])];
+    return {run, keys, splits, shown, lines, moments, packets: run.packets, focus, end: Infinity};
   },
 
-  summary({lines}, now) {
-    return lines.findLast((line) => line.t <= now)?.text ?? `${NODES} nodes hold the same keys. Split the network, write on both sides, and heal it.`;
+  summary({run, keys, lines}, now) {
+    const text = lines.findLast((line) => line.t <= now)?.text ?? `${NODES} nodes hold the same keys. Split the network, write on both sides, and heal it.`;
+    if (!isHealingDue(run.scenario.faults, now)) return text;
+
+    const newest = lettersOf(keys.filter((key) => key.t <= now).slice(-1));
+    return `${text} The network heals as soon as ${newest} is in the Merkle trees, about 3 s after the write.`;
   },
 
   draw(story, now) {
-    const worn = story.keys.filter((key) => key.t <= now).slice(-KEYS_WORN);
-    const found = story.splits.findLast((s) => s.wall.at <= now)?.comparison, comparison = found?.packets[0].t <= now ? found : undefined;
+    const written = story.keys.filter((key) => key.t <= now), worn = wornAt(story, written, now), comparison = comparisonAt(story, now);
     drawSides(story, worn, comparison, now);
+    listKeys(written, now);
 
-    const pen = Pen.begin('tree');
-    if (!comparison) {
-      drawWaiting(pen, story, worn, found, now);
-      return;
-    }
-    put(pen.canvas, 'ariaLabel', 'Two nodes compare their Merkle trees.');
-    drawComparison(pen, comparison, now, (point, node, t) => drawHolder(pen, worn, point, 24, node, t), (point, id) => {
-      const key = story.keys.find((other) => other.id === id);
-      if (key) drawKey(pen, point, key);
-    });
+    const pen = Pen.begin('tree'), drawNode = (point, node) => drawHolder(pen, worn, point, 24, node, now);
+    if (comparison) drawComparison(pen, comparison, story.run, drawNode, now);
+    else drawWaiting(pen, story, drawNode, now);
   },
 
   showSettings() {},
 
   connect(player) {
-    $('wall').onclick = () => player.toggle(WALL);
+    $('wall').onclick = () => {
+      if (wallAt(player.scenario.faults, player.now)) $('trees').scrollIntoView({block: 'nearest'}); // on a phone they lie below the button
+      player.act(splitOrHeal);
+    };
     $('sides-nodes').onclick = ({target}) => {
-      if (target.dataset.node) player.add({fault: 'write', nodes: rangeOf(+target.dataset.node)});
+      if (target.dataset.node) player.act((faults, at) => write(faults, at, +target.dataset.node));
     };
   },
 };

@@ -1,46 +1,53 @@
 // SPDX-License-Identifier: MIT
 //
 // Draws the comparison of two Merkle trees from its packets. A node of the tree differs if a packet descends into it. Its siblings are
-// equal, because no packet does.
-import {clamp, mix, range} from './pen.js';
+// equal, because no packet does. Once the two roots are equal, the branches that differed turn green.
+import {isOfTree, keysIn} from './arrivals.js';
+import {drawKey, drawKeys, lettersOf} from './keys.js';
+import {clamp, distance, mix, put, range} from './pen.js';
 import {count, number} from './words.js';
 
-const CHILDREN = 16;
+const CHILDREN = 16, PLACES = 2 ** 32;
 
-function drawHash(pen, point, width, differs) {
-  if (differs === false) pen.faded(0.2, () => pen.box(point, width, 26, 'good', null, Math.min(6, width / 4)));
-  else pen.box(point, width, 26, differs ? 'bad' : 'faint', null, Math.min(6, width / 4));
-  if (differs === undefined || width < 7) return;
-  pen.text(differs ? '≠' : '=', [point[0], point[1] + 1], {size: Math.min(18, width), colour: differs ? 'paper' : 'good', weight: 700});
+// The colour tells whether the two hashes differ (bad), have become equal (good), or are not compared yet (faint).
+function drawHash(pen, point, width, colour, isPale = false) {
+  pen.faded(isPale ? 0.2 : 1, () => pen.box(point, width, 26, colour, null, Math.min(6, width / 4)));
+  if (colour === 'faint' || width < 7) return;
+  pen.text(colour === 'bad' ? '≠' : '=', [point[0], point[1] + 1], {size: Math.min(18, width), colour: isPale ? colour : 'paper', weight: 700});
 }
 
-function drawKeys(pen, from, y, keys, room) {
-  const size = clamp(room / keys - 4, 3, 14), width = keys * (size + 4) + 8, x = clamp(from[0], width / 2 + 20, pen.width - width / 2 - 20);
-  pen.line([[from[0], from[1] + 13], [x, y - 13]], 'bad', 2.5);
-  pen.box([x, y], width, 26, 'paper', 'bad', 8);
-  for (const k of range(keys)) pen.box([x + (k - (keys - 1) / 2) * (size + 4), y], size, 14, 'grey', null, size / 4);
-  if (room > 44) pen.text(count(keys, 'key'), [x, y + 25], {size: 12, colour: 'dim'});
+// A leaf has the number of keys that are listed, and below it those that move. It stays within its room.
+function drawLeaf(pen, from, [middle, y], room, listed, moving, colour) {
+  const width = Math.min(room, 64), x = clamp(from[0], middle - (room - width) / 2, middle + (room - width) / 2);
+  pen.line([[from[0], from[1] + 13], [x, y - 11]], colour, 2.5);
+  pen.box([x, y], width, 22, 'paper', colour, Math.min(8, width / 4));
+  if (width > 12) pen.text(width > 46 ? count(listed, 'key') : listed, [x, y + 1], {size: 12, most: width - 4});
+  drawKeys(pen, moving, [x, y + 14], {width, height: 22, most: 21});
 }
 
 // Draws the levels below the root. The differing nodes of a level share the width for their children.
-function drawLevels(pen, messages, root, bottom) {
-  const at = (depth) => messages.filter((m) => m.depth === depth), levels = Math.max(2, ...messages.map((m) => m.depth ?? 0));
-  const y = (depth) => root[1] + (bottom - root[1]) * depth / (levels + 0.7);
+function drawLevels(pen, {packets, moved}, root, bottom, colour, now) {
+  const steps = packets.flatMap((p) => p.messages.filter((m) => m.depth !== undefined).map((m) => ({...m, t: p.t})));
+  const stepsAt = (depth, index) => steps.filter((m) => m.depth === depth && m.index === index);
+  const levels = Math.max(2, ...steps.map((m) => m.depth)), y = (depth) => root[1] + (bottom - root[1]) * depth / (levels + 0.7);
 
   let parents = [{index: 0, point: root}];
   for (let depth = 0; parents.length > 0; depth++) {
-    const width = (pen.width - 20) / parents.length, named = new Set(at(depth + 1).map((m) => m.index));
+    const width = (pen.width - 20) / parents.length, isAnswered = steps.some((m) => m.depth === depth + 1 && m.t <= now);
+    const keysBelow = (index) => moved.filter(({place}) => Math.floor(place / PLACES * CHILDREN ** depth) === index);
+
     parents = parents.flatMap(({index, point}, n) => {
-      const found = at(depth).filter((m) => m.index === index), keys = found.find((m) => m.is === 'keys');
-      if (keys) drawKeys(pen, point, y(depth + 0.7), keys.count, width - 12);
-      if (keys || found.length === 0) return [];
+      const sent = stepsAt(depth, index).filter((m) => m.t <= now), leaf = sent.find((m) => m.is === 'keys'), middle = 10 + width * (n + 0.5);
+      if (leaf) drawLeaf(pen, point, [middle, y(depth + 0.7)], width * 0.9, leaf.count, keysBelow(index), colour);
+      if (leaf || sent.length === 0) return [];
 
       const cell = width * 0.95 / CHILDREN;
       return range(CHILDREN).flatMap((k) => {
-        const child = {index: index * CHILDREN + k, point: [10 + width * (n + 0.5) + (k - 7.5) * cell, y(depth + 1)]};
-        const differs = named.size > 0 ? named.has(child.index) : undefined;
-        pen.line([[point[0], point[1] + 13], [child.point[0], child.point[1] - 13]], differs ? 'bad' : 'faint', differs ? 2.5 : 1);
-        drawHash(pen, child.point, cell * 0.88, differs);
+        const child = {index: index * CHILDREN + k, point: [middle + (k - 7.5) * cell, y(depth + 1)]};
+        const differs = isAnswered && stepsAt(depth + 1, child.index).length > 0, isEqual = isAnswered && !differs;
+        pen.line([[point[0], point[1] + 13], [child.point[0], child.point[1] - 13]], differs ? colour : 'faint', differs ? 2.5 : 1);
+        if (isEqual) drawHash(pen, child.point, cell * 0.88, 'good', true);
+        else drawHash(pen, child.point, cell * 0.88, differs ? colour : 'faint');
         return differs ? child : [];
       });
     });
@@ -48,16 +55,30 @@ function drawLevels(pen, messages, root, bottom) {
 }
 
 // One arrow for each direction in which keys travel.
-function drawMoves(pen, sent, pair, [left, right], now, drawKey) {
-  pair.forEach((node, side) => {
-    const moves = sent.filter((p) => p.node === node).flatMap((p) => p.messages.filter((m) => m.is === 'entry').map((m) => ({p, key: m.key})));
-    if (moves.length === 0) return;
+function drawMoves(pen, {pair, packets, moved}, [left, right], now) {
+  const moves = packets.filter((p) => p.t <= now && !p.isLost).flatMap((p) => keysIn(p, moved).map((key) => ({p, key})));
+  if (moves.length === 0) return;
 
-    const y = left[1] + (side === 0 ? -15 : 15), ends = [[left[0] + 40, y], [right[0] - 40, y]];
+  pair.forEach((node, side) => {
+    pen.computer([left, right][side], 22, node);
+    const own = moves.filter(({p}) => p.node === node), y = left[1] + (side === 0 ? -12 : 12), ends = [[left[0] + 26, y], [right[0] - 26, y]];
+    if (own.length === 0) return;
+
     if (side === 1) ends.reverse();
     pen.arrow(...ends, 'relay', 2.5);
-    moves.forEach(({p, key}, k) => drawKey(mix(...ends, (k + 1) / (moves.length + 1) * clamp((now - p.t) / (p.arrives - p.t))), key));
+    const size = Math.min(20, distance(...ends) / (own.length + 1));
+    own.forEach(({p, key}, k) => drawKey(pen, mix(...ends, (k + 1) / (own.length + 1) * clamp((now - p.t) / (p.arrives - p.t))), key, size));
   });
+}
+
+// What has become of the keys in which the two nodes differed, but which this comparison does not move.
+function explainLeftOut({pair, leftOut}, now) {
+  const fateOf = (key) => {
+    const node = key.since[pair[0]] > key.since[pair[1]] ? pair[0] : pair[1];
+    if (key.since[node] > now) return 'Not in these trees';
+    return isOfTree(key.by[node]) ? 'Moved by another comparison' : 'Carried by gossip';
+  };
+  return [...new Set(leftOut.map(fateOf))].map((fate) => `${fate}: ${lettersOf(leftOut.filter((key) => fateOf(key) === fate))}.`).join(' ');
 }
 
 // Before a comparison: two nodes with their trees, of which only the roots are known to differ or not.
@@ -70,7 +91,7 @@ export function drawRoots(pen, pair, differs, words, drawNode) {
     for (const k of range(CHILDREN)) {
       const child = [x + (k - 7.5) * cell, y + 70];
       pen.line([[x, y], [child[0], child[1] - 13]], 'faint', 1);
-      drawHash(pen, child, cell * 0.88);
+      drawHash(pen, child, cell * 0.88, 'faint');
     }
     pen.line([[x, y - 100], [x, y]], 'grey', 2);
     pen.box([x, y - 14], 92, 28, colour);
@@ -82,25 +103,24 @@ export function drawRoots(pen, pair, differs, words, drawNode) {
   pen.text(words, [middle, y + 120], {colour: 'dim', most: pen.width - 24});
 }
 
-// drawNode(point, node, t) draws a node with the keys that it had at time t, and drawKey(point, key) one key.
-export function drawComparison(pen, {repair, packets, keyCount}, now, drawNode, drawKey) {
-  const sent = packets.filter((p) => p.t <= now), pair = [repair.node, repair.with].sort((a, b) => a - b);
+// drawNode(point, node) draws a node with its keys.
+export function drawComparison(pen, comparison, run, drawNode, now) {
+  const {pair, packets, moved, bytes, keyCount, until} = comparison, isOver = until <= now, isEqual = isOver && run.hasSameRoot(...pair, now);
   const middle = pen.width / 2, reach = Math.min(170, middle - 52), row = (y) => [[middle - reach, y], [middle + reach, y]];
 
-  const top = row(48), root = [middle, 48];
+  const top = row(44), root = [middle, 44], colour = isEqual ? 'good' : 'bad';
   pen.line(top, 'grey', 2);
-  pair.forEach((node, side) => drawNode(top[side], node, packets[0].t));
-  drawLevels(pen, sent.flatMap((p) => p.messages), root, pen.height - 150);
-  drawHash(pen, root, 70, true);
-  pen.text(keyCount ? `one hash of ${number(keyCount)} keys` : 'one hash of all keys', [middle, 20], {colour: 'dim'});
+  drawLevels(pen, comparison, root, pen.height - 138, colour, now);
+  pair.forEach((node, side) => drawNode(top[side], node));
+  drawHash(pen, root, 70, colour);
 
-  const bottom = row(pen.height - 78);
-  if (sent.some((p) => p.messages.some((m) => m.is === 'entry'))) {
-    pair.forEach((node, side) => drawNode(bottom[side], node, now));
-    drawMoves(pen, sent, pair, bottom, now, drawKey);
-  }
-  if (repair.t <= now) {
-    const words = `${count(repair.moved, 'key')} moved, with ${count(repair.bytes, 'byte')} in ${count(packets.length, 'packet')}`;
-    pen.text(words, [middle, pen.height - 20], {size: 16, weight: 700, most: pen.width - 24});
-  }
+  const roots = isEqual ? 'the roots are equal again' : `one hash of ${keyCount ? number(keyCount) : 'all'} keys`;
+  pen.text(roots, [middle, 18], {colour: isEqual ? 'good' : 'dim'});
+  drawMoves(pen, comparison, row(pen.height - 74), now);
+
+  const result = isOver ? `${count(moved.length, 'key')} moved, with ${count(bytes, 'byte')} in ${count(packets.length, 'packet')}.` : '';
+  const others = explainLeftOut(comparison, now);
+  pen.text(result, [middle, pen.height - 34], {size: 16, weight: 700, most: pen.width - 24});
+  pen.text(others, [middle, pen.height - 14], {colour: 'dim', most: pen.width - 24});
+  put(pen.canvas, 'ariaLabel', `Two nodes compare their Merkle trees. The roots ${isEqual ? 'are equal again' : 'differ'}. ${result} ${others}`.trim());
 }

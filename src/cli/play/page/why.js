@@ -111,10 +111,8 @@ export const why = {
   isBusy: false,
 
   open(player) {
-    player.later(() => {
-      player.showWithoutFilm(why);
-      measure(player); // beside the player's jobs, so that another scene need not wait for it
-    });
+    player.showWithoutFilm(why);
+    measure(player); // beside the player's jobs, so that another scene need not wait for it
   },
 
   summary: () => summary(readControls()),

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: MIT
+//
+// Finds in a film how each new key has reached each node: by gossip, or in a comparison of two Merkle trees.
+import {range} from './pen.js';
+
+const saltOf = (packet) => packet.messages.find((m) => m.salt !== undefined)?.salt;
+export const isOfTree = (packet) => saltOf(packet) !== undefined;
+export const keysIn = (packet, keys) => keys.filter(({id}) => packet.messages.some((m) => m.is === 'entry' && m.key === id));
+
+// Each new key with its writer. For each node, `since` tells when it has got the key, and `by` in which packet.
+export function findKeys(run) {
+  const keys = new Map();
+  for (const {key, place, node, t} of run.keys) {
+    if (!keys.has(key)) keys.set(key, {id: key, n: keys.size, place, writer: node, t, since: range(run.nodes).fill(Infinity), by: []});
+    keys.get(key).since[node] = t;
+  }
+
+  for (const packet of run.packets.filter((p) => !p.isLost).sort((a, b) => a.arrives - b.arrives)) {
+    for (const key of packet.messages.flatMap((m) => m.is === 'entry' && keys.get(m.key) || [])) {
+      if (packet.to !== key.writer && key.since[packet.to] < Infinity) key.by[packet.to] ??= packet;
+    }
+  }
+  return [...keys.values()].map((key) => ({...key, everywhereAt: Math.max(...key.since)}));
+}
+
+function describe(packets, keys, run) {
+  const [{node, to, t: from}] = packets, pair = [node, to].sort((a, b) => a - b);
+  const arrived = packets.filter((p) => !p.isLost), moved = [...new Set(arrived.flatMap((p) => keysIn(p, keys)))];
+  const differs = ({since}) => (since[node] <= from) !== (since[to] <= from);
+  return {
+    pair, packets, from, moved,
+    until: Math.max(from, ...arrived.map((p) => p.arrives)),
+    bytes: packets.reduce((sum, p) => sum + p.bytes, 0),
+    leftOut: keys.filter((key) => differs(key) && !moved.includes(key)),
+    keyCount: run.root(node, from)?.count ?? run.root(to, from)?.count,
+  };
+}
+
+// The comparisons that have moved a new key, in the order of their beginning. The packets of one comparison share a salt.
+export function findComparisons(run, keys) {
+  const bySalt = new Map();
+  for (const packet of run.packets.filter(isOfTree)) {
+    if (!bySalt.has(saltOf(packet))) bySalt.set(saltOf(packet), []);
+    bySalt.get(saltOf(packet)).push(packet);
+  }
+  return [...bySalt.values()].map((packets) => describe(packets, keys, run)).filter(({moved}) => moved.length > 0);
+}
+
+// Enough of these comparisons to show each key once, one after the other. Of those that run at the same time, it takes the one with most keys.
+export function chooseComparisons(comparisons, shown = []) {
+  const news = ({moved}) => moved.filter((key) => !shown.includes(key)).length;
+  const open = comparisons.filter((c) => news(c) > 0);
+  if (open.length === 0) return [];
+
+  const [best] = open.filter((c) => c.from <= open[0].until).sort((a, b) => news(b) - news(a));
+  return [best, ...chooseComparisons(open.filter((c) => c.from > best.until), [...shown, ...best.moved])];
+}
+
+// The first time from t on at which all nodes have the same root hash.
+export function findEqualRoots(run, t) {
+  const times = [t, ...run.roots.map((root) => root.t).filter((later) => later > t)];
+  return times.find((at) => range(run.nodes).every((node) => run.hasSameRoot(0, node, at))) ?? Infinity;
+}
