@@ -68,4 +68,10 @@ done
 rows=$(sed -n '/^## What it costs/,/^## When to choose it/{/^|/p}' README.md)
 [ -n "$rows" ] || complain 'README.md has no figures'
 echo "$rows" | grep -vxF -f doc/performance.md && complain 'README.md has these rows of figures, and doc/performance.md has not'
+first_screen=$(sed '/^## /q' README.md)
+pairs=$(echo "$first_screen" | grep -oE '[0-9.]+ m?s \(Serf: [^)]*' | sed 's/^/| /; s/(Serf:/|/; s/$/ |/')
+[ "$(echo "$pairs" | wc -l)" = 2 ] && [ "$(echo "$rows" | grep -cF "$pairs")" = 2 ] || complain "the README's first screen needs two figures of its table: $pairs"
+# tutorial.sh compares the tutorial's output with that of real agents.
+output=$(echo "$first_screen" | sed -n '/^```console/,/^```$/{/^```/d; /^…$/d; s/^\$ //; p}')
+echo "${output:-no output}" | grep -vxF -f doc/tutorial.md && complain "the README's first screen shows these lines, and doc/tutorial.md does not"
 exit $status

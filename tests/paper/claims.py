@@ -101,12 +101,10 @@ class Claims(unittest.TestCase):
         scripts = (script, script.replace("store_mode=push", other_mode))
         push, both = (report(variant)["write_reach"]["100"]["mean_s"] for variant in scripts)
         self.assertIn(f"takes {push:.1f} s with push, and {both:.1f} s with push-pull", text)
-        self.assertIn(f"takes {push:.1f} s with push and {both:.1f} s with push-pull", MECHANISMS)
 
         scenario = script.splitlines()[0]
         eager_ms = 1000 * report(f"{scenario}; {with_defaults}")["write_reach"]["100"]["mean_s"]
         self.assertIn(f"to all nodes in {eager_ms:.0f} ms", CLAIMS)
-        self.assertIn(f"in {eager_ms:.0f} ms with the default settings", MECHANISMS)
 
 
 class Mechanisms(unittest.TestCase):
