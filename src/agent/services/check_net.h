@@ -15,9 +15,10 @@ struct check_net;
 typedef void (*check_net_end)(void *user, enum hearsay_service_state state, struct hearsay_bytes output, bool is_shortage);
 /* The connection of an HTTP check: a new one that it closes, or a kept one if there is any. It closes that too, or keeps it. */
 enum check_connection { CHECK_CONNECTS_ANEW, CHECK_REUSES_AND_CLOSES, CHECK_REUSES_AND_KEEPS };
-/* on_end is called once, later, unless check_net_forget comes first. */
-struct check_net *check_net_start(uv_loop_t *loop, const struct check_definition *check, enum check_connection connection, check_net_end on_end,
-                                  void *user);
+/* on_end is called once, later, unless check_net_forget comes first. A look may go on after that, to read the rest of an answer. For so
+ * long it is in *draining, where check_net_forget can end it. */
+struct check_net *check_net_start(uv_loop_t *loop, const struct check_definition *check, enum check_connection connection,
+                                  struct check_net **draining, check_net_end on_end, void *user);
 /* The check has moved to an equal definition. */
 void check_net_redefine(struct check_net *look, const struct check_definition *check);
 void check_net_forget(struct check_net *look);

@@ -45,6 +45,7 @@ struct check {
     uv_timer_t timer;
     struct check *previous, *next; /* in its line */
     void *running; /* struct script or struct check_net */
+    struct check_net *draining; /* its last run, while that reads the rest of an answer */
     bool is_waiting, has_result;
     bool is_slow;
     uint64_t due_ms;   /* when it should have begun, or its heartbeat ends */
