@@ -211,6 +211,7 @@ static bool read_check(struct check_definition *check, json_t *object, struct co
     check->has_name = check->name != NULL;
     check->successes = (uint32_t)successes;
     check->failures = (uint32_t)failures;
+    check->fails_only_if_critical = json_object_get(object, "failures_before_critical") != NULL;
     check->warnings = check->kind == CHECK_TTL || check->kind == CHECK_SCRIPT ? 0 : (uint32_t)warnings;
     return is_read && read_span(object, DEREGISTER, &check->deregister_ms, c);
 }

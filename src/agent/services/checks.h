@@ -61,7 +61,7 @@ struct check {
     int64_t since_ms;  /* when the state changed, on the loop's clock */
     int64_t result_ms; /* when the last result came */
     int64_t kept_ms;   /* for its user: result_ms as it was last written down */
-    bool has_new_reason; /* for its user to clear: it fails as before, with another output */
+    bool has_new_reason; /* for its user to clear: its state is the same, with a new reason or note */
     char *output;      /* of the last result */
     size_t output_size;
     void (*on_change)(void *user, struct check *check);

@@ -33,6 +33,7 @@ static void apply_defaults(json_t *check)
     json_int_t failures = json_integer_value(json_object_get(check, "failure_threshold"));
     json_int_t warnings = json_integer_value(json_object_get(check, "failures_before_warning"));
     json_object_del(check, "failures_before_warning");
+    json_object_del(check, "failures_before_critical");
     json_object_set(check, "initial", json_object_get(check, "status")); /* only a file may have a status that is no state */
 
     raise_span(check, "interval", 1);

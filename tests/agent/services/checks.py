@@ -281,6 +281,18 @@ def a_new_reason_shows_but_floods_nobody(stage: Stage) -> None:
     within("the last reason shows", lambda: shown(a, "job")["output"] == "reason 19")
 
 
+def a_new_note_spreads_but_floods_nobody(stage: Stage) -> None:
+    a = Agent(stage, "a", 1).start()
+    b = Agent(stage, "b", 2, "--join", a.ip).start()
+    a.register({"name": "job", "check": {"ttl": "1h"}})
+    began, notes = time.monotonic(), set()
+    for i in range(20):
+        a.run("service pass", "job", "--note", f"queue {i}")
+        notes.add(shown(a, "job")["output"])
+    assert len(notes) <= 2 + (time.monotonic() - began) / 2
+    within("the other member has the last note", lambda: shown(b, "job").get("output") == "queue 19")
+
+
 def addresses_mean_the_same_to_everybody(stage: Stage) -> None:
     a = Agent(stage, "a", 1, "--dns-addr", f"{NET}.1").start()
     a.register({"name": "any4", "address": "0.0.0.0"}, {"name": "any6", "address": "::"}, {"name": "My_db", "address": "localhost", "port": 5})
@@ -312,5 +324,6 @@ play([requests_are_as_defined, many_https_checks_keep_their_connections, a_reset
       a_lack_of_descriptors_blames_no_service, a_script_that_does_not_die_fails,
       health_spreads_while_the_disk_fails, health_spreads_while_the_clock_is_wrong, hung_scripts_delay_no_other_check,
       health_spreads_while_the_store_is_full, checks_that_run_late_are_a_problem,
-      a_new_reason_shows_but_floods_nobody, addresses_mean_the_same_to_everybody, an_agent_that_has_not_joined_denies_no_node,
+      a_new_reason_shows_but_floods_nobody, a_new_note_spreads_but_floods_nobody,
+      addresses_mean_the_same_to_everybody, an_agent_that_has_not_joined_denies_no_node,
       the_stored_sample_opens])
