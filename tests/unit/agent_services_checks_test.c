@@ -10,7 +10,9 @@
 #include <cmocka.h>
 
 #include "../lib/loop.h"
+#include "agent/services/check_script.h"
 #include "agent/services/checks.h"
+#include "core/base/bytes.h"
 
 #include <signal.h>
 #include <unistd.h>
@@ -108,6 +110,51 @@ static void consul_counts_the_first_result_and_warns_early(void **state)
     check_stop(check);
 }
 
+/* Reads a check with these keys, and gives it results: P, W or C. Returns its digest. */
+static uint64_t expect_states(const char *keys, const char *results, const char *states)
+{
+    struct definition d;
+    struct complaint complaint;
+    char *json = text_format("{\"name\":\"web\",\"check\":{\"script\":\"true\",%s}}", keys);
+    json_t *object = definition_spell_out(json_loads(json, 0, NULL), &complaint);
+    assert_true(definition_read(&d, object, &complaint));
+
+    struct check *check = begin(&d.checks[0]);
+    for (size_t i = 0; results[i] != '\0'; i++) {
+        say(check, (enum hearsay_service_state)strcspn("PWC", (char[]){results[i], '\0'}));
+        if ("PWC"[check->state] != states[i]) {
+            fail_msg("%s: %c after %.*s", keys, "PWC"[check->state], (int)i + 1, results);
+        }
+    }
+
+    uint64_t digest = d.checks[0].digest;
+    check_stop(check);
+    definition_free(&d);
+    json_decref(object);
+    free(json);
+    return digest;
+}
+
+static void a_warning_is_no_failure(void **state)
+{
+    (void)state;
+    expect_states("\"failures_before_critical\":3", "PWWCPCWCCC", "PWWWPPWWWC");
+    expect_states("\"FailuresBeforeCritical\":3,\"status\":\"passing\"", "CCWCCC", "PPWWWC");
+    expect_states("\"failures_before_critical\":6", "WW", "WW");
+    expect_states("\"failures_before_critical\":3,\"success_before_passing\":3", "CCPWPWP", "CCCCPWP");
+    expect_states("\"success_before_passing\":3", "CCWCWWW", "CCCCCCW");
+    expect_states("\"success_threshold\":3", "CCWCWPP", "CCCCCCP");
+    expect_states("\"failure_threshold\":3", "PWWWCP", "PPPWWP");
+}
+
+/* Saved results name their check by its digest. This one was written by 0.13.0. */
+static void the_spelling_of_a_threshold_keeps_the_digest(void **state)
+{
+    (void)state;
+    assert_int_equal(expect_states("\"failures_before_critical\":3", "", ""), UINT64_C(0xe717ca50a70d8ea4));
+    assert_int_equal(expect_states("\"failure_threshold\":3", "", ""), UINT64_C(0xe717ca50a70d8ea4));
+}
+
 static void a_heartbeat_that_ends_is_critical(void **state)
 {
     struct check_definition d = {
@@ -151,6 +198,84 @@ static void exit_codes_are_states_and_output_is_cut(void **state)
             assert_string_equal(check->output + check->output_size - 5, "y\nend");
         }
         check_stop(check);
+    }
+}
+
+static void a_failing_script_shows_its_first_and_last_line(void **state)
+{
+    static const char *const cases[][2] = {
+        {"echo one; echo two; printf 'meter\\rcause\\n\\n'; exit 7", "one ... cause\none\ntwo\nmeter\rcause"},
+        {"echo Traceback; echo cause; exit 1", "Traceback ... cause\nTraceback\ncause"},
+        {"echo '  only'; exit 2", "only"},
+        {"echo fine; echo details", "fine\ndetails"},
+        {"exit 3", "exit status 3"},
+        {"echo asking; kill -9 $$", "ended by signal 9: asking\nasking"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct check_definition d = {
+            .kind = CHECK_SCRIPT, .target = (char *)cases[i][0], .interval_ms = 100, .timeout_ms = 60000, .successes = 1, .failures = 1};
+        struct check *check = begin(&d);
+        run_until(check, checks.runs + 1, -1);
+        assert_string_equal(check->output, cases[i][1]);
+        check_stop(check);
+    }
+}
+
+/* Whatever a script prints, the published part has the first line of the text, and that ends with the script's last line. */
+static void the_reason_always_fits(void **state)
+{
+    struct rng rng;
+    (void)state;
+    rng_init(&rng, 1);
+    for (int i = 0; i < 2000; i++) {
+        struct text printed = {0}, out = {0};
+        char summary[SCRIPT_SUMMARY_BYTES] = "";
+        memset(summary, 'f', 1 + rng_below(&rng, sizeof summary - 1));
+        text_puts(&printed, "f");
+        for (uint64_t n = rng_below(&rng, i % 10 == 0 ? 8000 : 20); n > 0; n--) {
+            text_put(&printed, &"x \r\n:\0\xc3\xa4"[rng_below(&rng, 8)], 1);
+        }
+        text_puts(&printed, "\nthe cause\n");
+
+        struct script_result result = {.exit_code = 2, .was_stopped = i % 2 == 0, .output = text_bytes(&printed), .summary = summary};
+        check_script_describe(&result, 2000, &out);
+        size_t line = strcspn(out.data, "\n");
+        assert_true(out.size <= CHECKS_OUTPUT_BYTES && line <= CHECKS_TEXT_BYTES);
+        assert_memory_equal(out.data + line - 14, " ... the cause", 14);
+        assert_int_equal(strncmp(out.data, "stopped after its time limit of 2.0 s: f", 40) == 0, result.was_stopped);
+        text_deinit(&printed);
+        text_deinit(&out);
+    }
+}
+
+static void only_a_shell_of_the_check_can_lack_processes(void **state)
+{
+    static const struct {
+        const char *command, *output;
+        bool is_shortage;
+    } cases[] = {
+        {"a | b", "/bin/sh: 1: Cannot fork", true},
+        {"/etc/check db", "/etc/check: 2: Cannot fork", true},
+        {"exec '/my checks/db' 'x'", "asking\n/my checks/db: 2: Cannot fork\n", true},
+        {"check_db", "/usr/bin/check_db: fork: retry: Resource temporarily unavailable", true},
+        {"cd /etc && A=1 timeout 5 bash -e ./check", "./check: line 3: can't fork: Resource temporarily unavailable\nfailed", true},
+        {"bash -c 'a | b'", "bash: fork: retry: Resource temporarily unavailable", true},
+        {"/etc/check db", "db: fork: Resource temporarily unavailable", false},
+        {"/etc/check", "/etc/check: the server says fork: Resource temporarily unavailable", false},
+        {"/etc/check", "/etc/check-db: 2: Cannot fork", false},
+        {"ssh db /etc/check", "/etc/check: 2: Cannot fork", false},
+        {"docker exec db bash -c true", "bash: fork: retry: Resource temporarily unavailable", false},
+        {"/etc/check", "", false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct script_result result = {.output = bytes_of_string(cases[i].output), .summary = cases[i].output};
+        assert_false(check_script_could_not_fork(&result, cases[i].command)); /* it has passed all the same */
+        result.was_stopped = true;
+        if (check_script_could_not_fork(&result, cases[i].command) != cases[i].is_shortage) {
+            fail_msg("%s: %s", cases[i].command, cases[i].output);
+        }
     }
 }
 
@@ -369,8 +494,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_flapping_check_changes_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(consul_counts_the_first_result_and_warns_early, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_warning_is_no_failure, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_spelling_of_a_threshold_keeps_the_digest, setup, teardown),
         cmocka_unit_test_setup_teardown(a_heartbeat_that_ends_is_critical, setup, teardown),
         cmocka_unit_test_setup_teardown(exit_codes_are_states_and_output_is_cut, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_failing_script_shows_its_first_and_last_line, setup, teardown),
+        cmocka_unit_test(the_reason_always_fits),
+        cmocka_unit_test(only_a_shell_of_the_check_can_lack_processes),
         cmocka_unit_test_setup_teardown(only_so_many_run_at_once_and_all_get_their_turn, setup, teardown),
         cmocka_unit_test_setup_teardown(what_servers_answer, setup, teardown),
         cmocka_unit_test_setup_teardown(definitions_are_read_or_refused_with_a_reason, setup, teardown),
