@@ -19,10 +19,10 @@
 #define QUESTION_BYTES 1024u
 #define TOO_MANY "too many events are being asked about already: try again in some seconds"
 
-/* All who are there now have said that they heard it: nothing can be new. */
+/* All have said that they heard it, so nothing can be new. A failed member counts, since it may return and hear it then. */
 static bool is_whole(const struct agent *agent, const struct spreading *s)
 {
-    return s->spread.count >= s->members && s->spread.count >= poll_population(agent);
+    return s->spread.count >= s->members && s->spread.count >= poll_population(agent) + agent_stats(agent).failed;
 }
 
 /* ---- asking --------------------------------------------------------------------------------------------------------------------- */
@@ -107,11 +107,36 @@ static struct hearsay_bytes key_of(const struct hearsay_hearing *hearing, uint8_
     return bytes_of(buffer, hearing_put_question(&question, buffer, QUESTION_BYTES));
 }
 
-void ops_spread(struct hearsay_bytes name, uint64_t ltime, struct op *op)
+/* A string, because JavaScript would round the number. */
+const char *spreads_digest(struct hearsay_bytes payload, char room[SPREADS_DIGEST_SIZE])
+{
+    snprintf(room, SPREADS_DIGEST_SIZE, "%llu", (unsigned long long)hearing_of(&(struct hearsay_hearing){.payload = payload}).payload);
+    return room;
+}
+
+static bool find_event(const struct agent *agent, struct hearing_question wanted, struct hearsay_hearing *found)
+{
+    if (!hearing_find(agent->node, wanted.name, wanted.ltime, found)) {
+        return false;
+    }
+    if (wanted.payload == 0) {
+        return true;
+    }
+
+    const struct hearsay_hearing newest = *found;
+    for (uint64_t position = 0; hearsay_next_hearing(agent->node, &position, found);) {
+        if (found->ltime == newest.ltime && bytes_equal(found->name, newest.name) && hearing_of(found).payload == wanted.payload) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void ops_spread(struct hearing_question wanted, struct op *op)
 {
     struct agent *agent = op->agent;
     struct hearsay_hearing h;
-    if (!hearing_find(agent->node, name, ltime, &h)) {
+    if (!find_event(agent, wanted, &h)) {
         op_finish(op,
                   OP_ERROR(OP_NOT_FOUND, "this node remembers no such event; it keeps only recent ones, and cannot trace large events"));
         return;

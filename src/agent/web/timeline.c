@@ -5,6 +5,7 @@
 #include "agent/web/timeline.h"
 
 #include "agent/log/eventlog.h"
+#include "agent/ops/ops.h"
 #include "agent/peers/documents.h"
 
 #define BURST_MS 10000
@@ -62,6 +63,9 @@ static void keep_event(void *part, const struct hearsay_event *event)
     if (admit(t, hearsay_event_text(event->type)) && eventlog_line(&line, &brief, agent_unix_ms(t->agent))) {
         line.size -= strlen("}\n");
         json_add(&line, FIELDS(FIELD_IF(brief.payload.size < event->payload.size, field_uint("payload_bytes", event->payload.size))));
+        if (event->type == HEARSAY_USER_EVENT && event->ltime > 0) {
+            json_add(&line, FIELDS(field_str("digest", spreads_digest(event->payload, (char[SPREADS_DIGEST_SIZE]){0}))));
+        }
         text_puts(&line, "}");
         backlog_put(&t->lines, line.data, line.size);
     }

@@ -165,7 +165,8 @@ void web_spread_list(struct call *call)
         text_puts(&call->body, i == 0 ? "\n" : ",\n");
         json_put(&call->body, FIELDS(field_text("name", one->name), field_uint("ltime", one->ltime),
                                field_uint("heard_ms", unix_ms - agent_ago_ms(agent, one->at_us)), field_str("how", spreads_how(one->how)),
-                               field_str_or_nil("from", hearsay_name_at(agent->node, &one->from))));
+                               field_str_or_nil("from", hearsay_name_at(agent->node, &one->from)),
+                               field_str("digest", spreads_digest(one->payload, (char[SPREADS_DIGEST_SIZE]){0}))));
     }
     text_puts(&call->body, "\n]\n");
     call_give(call);
@@ -182,11 +183,13 @@ static void reply_spread(struct call *call, struct op_result result)
 
 void web_spread(struct call *call)
 {
-    uint64_t ltime = 0;
-    call_number(call, "ltime", 0, UINT64_MAX, &ltime, "the only parameter is ltime=NUMBER; it selects one of several events with this name");
+    static const char usage[] = "the parameters are ltime=NUMBER and digest=NUMBER; they select one of several events with this name";
+    struct hearing_question wanted = {.name = bytes_of_string(call->name)};
+    call_number(call, "ltime", 0, UINT64_MAX, &wanted.ltime, usage);
+    call_number(call, "digest", 0, UINT64_MAX, &wanted.payload, usage);
     if (call->name[0] == '\0') {
         web_spread_list(call);
     } else if (!call_has_fault(call)) {
-        ops_spread(bytes_of_string(call->name), ltime, call_op(call, reply_spread));
+        ops_spread(wanted, call_op(call, reply_spread));
     }
 }
