@@ -19,9 +19,10 @@ FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--d
 
 
 class Browser:
-    def __init__(self, stage: Stage) -> None:
+    def __init__(self, stage: Stage, *wrapper: str) -> None:
+        """The wrapper is a command that runs the browser, for example as another user."""
         flags = [*FLAGS, f"--user-data-dir={stage.work / 'profile'}", *(["--no-sandbox"] if os.geteuid() == 0 else [])]
-        self.process = stage.spawn("chromium", ["sh", "-c", 'exec chromium "$@" 3<&0 4>&1 </dev/null >/dev/null 2>&1', "sh", *flags],
+        self.process = stage.spawn("chromium", [*wrapper, "sh", "-c", 'exec chromium "$@" 3<&0 4>&1 </dev/null >/dev/null 2>&1', "sh", *flags],
                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, start_new_session=True)
         self.unread, self.calls = b"", 0
         self.errors: list[str] = []  # of the page's scripts

@@ -9,7 +9,7 @@ from firefox import Firefox
 from stage import Agent, Stage, need, play
 
 VIEWS = {"members": "zone=eu", "map": "Distance from this node", "timeline": "event deploy", "store": "app/port", "services": "web 1 of 1",
-         "spread": "deploy: 2 of 2"}
+         "spread": "deploy: 2 of 2 members"}
 
 
 def every_view(stage: Stage) -> None:
@@ -17,10 +17,13 @@ def every_view(stage: Stage) -> None:
     n2 = Agent(stage, "n2", 2, "--join", n1.ip, "--tag", "zone=eu").start()
     n2.register({"name": "web", "port": 80})
     n2.run("kv put", "app/port", "5432")
+    n2.run("kv put", "app/portal", "on")
     n2.run("event", "deploy")
 
     tab = Firefox(stage, n1.web)
     tab.shows("#ask", "Token required")
+    tab.press(*"wrong", "Enter")
+    tab.shows("#token-error", "Wrong token")
     tab.press(*"secret", "Enter")
     tab.shows("#link", "live")
     for width, height in ((360, 740), (1280, 800)):
@@ -32,8 +35,11 @@ def every_view(stage: Stage) -> None:
             assert tab.js("document.documentElement.scrollWidth") <= width, f"{view} is wider than {width} px"
 
     tab.press("4", "/", *"PORT")
-    tab.click("#keys .link")
+    tab.counts("#keys tr", 2)
+    tab.press("ArrowDown", "Enter")
     tab.shows("#value-box", "5432", "Written by n2")
+    tab.press("Tab")
+    assert tab.js("document.activeElement.id") == "value"
     assert not tab.errors, tab.errors[:3]
 
 

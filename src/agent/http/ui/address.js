@@ -4,7 +4,7 @@
 // the address, and the views draw what it says.
 
 export const VIEWS = ["members", "map", "timeline", "store", "services", "spread"];
-const FIELDS = ["q", "status", "sort", "kind", "prefix", "key", "health", "service", "state", "event", "ltime"];
+const FIELDS = ["q", "status", "sort", "kind", "prefix", "key", "health", "service", "state", "event", "ltime", "digest", "seen"];
 
 export const place = {};
 let onMove = () => {};
@@ -30,17 +30,21 @@ function addressOf(to) {
   return `#${to.view}${to.member ? `/${encodeURIComponent(to.member)}` : ""}${query ? `?${query}` : ""}`;
 }
 
+// A search belongs to the view in which it was typed.
 export function go(changes, isReplacing = false) {
-  const address = addressOf({ ...place, ...changes });
+  const staysInView = (changes.view ?? place.view) === place.view, address = addressOf({ ...place, q: staysInView ? place.q : "", ...changes });
   if (address === addressOf(place)) return;
   history[isReplacing ? "replaceState" : "pushState"](null, "", address);
   readAddress();
 }
 
+// Upper case makes "ß" equal to "ss". The dot is what remains of the Turkish "İ".
+const folded = (text) => text.normalize().toLowerCase().replaceAll("i\u0307", "i").toUpperCase();
+
 // Does the text contain every term of the search?
 export function isFound(text) {
-  const lower = text.toLowerCase();
-  return place.q.toLowerCase().split(/\s+/).every((term) => lower.includes(term));
+  const all = place.q && folded(text);
+  return folded(place.q).split(/\s+/).every((term) => all.includes(term));
 }
 
 // A text box for a field. What is typed in one go is one step of the history.

@@ -2,18 +2,21 @@
 //
 // The agent's page: what this node knows of its cluster, as it happens. It only reads.
 
-import { VIEWS, bind, go, isFound, place, startAddress } from "./address.js";
-import { read, repeat } from "./ask.js";
+import { VIEWS, bind, go, place, startAddress } from "./address.js";
+import { needingRight, read, repeat } from "./ask.js";
 import { refreshDetail, showDetail } from "./detail.js";
-import { agentTime, at, bytes, chips, endpoint, facts, loaded, make, patch, setAgentTime, short, sparkline, statusOf, tagsOf, troubles } from "./draw.js";
-import { refreshKeys, wantMoreKeys } from "./keys.js";
+import { agentTime, at, bytes, chips, endpoint, facts, loaded, make, patch, setAgentTime, short, sparkline, statusOf, troubles } from "./draw.js";
+import { noteProblems, noteSelf, refreshEarlier, refreshRecent } from "./history.js";
+import { refreshKeys, showKeys, wantMoreKeys } from "./keys.js";
 import { showMap, showWord, startMap } from "./map.js";
-import { moveFocus, showMembers } from "./members.js";
+import { isMemberFound, moveFocus, showMembers } from "./members.js";
 import { noteAnswer, noteSilence, refreshProblems } from "./problems.js";
+import { enter, startRows } from "./rows.js";
 import { refreshServices, showServices } from "./services.js";
-import { refreshSpread } from "./spread.js";
+import { refreshSpread, showSpread } from "./spread.js";
 import { inShort, isApart, showStore } from "./store.js";
-import { refreshEarlier, refreshTimeline, showDiagnoses, showTimeline } from "./timeline.js";
+import { showDiagnoses, showTimeline } from "./timeline.js";
+import { startToken } from "./token.js";
 
 const STATUSES = ["failed", "suspect", "leaving", "alive", "left"];
 const state = { members: [], problems: null, statements: 0, store: null }; // an agent lists at least itself, so no members means no answer yet
@@ -23,16 +26,18 @@ const history = { in: [], out: [], rumours: [], repairs: [] };
 
 // ---- what is read again and again; a call reads it now
 
+const refreshEvents = needingRight("timeline", "the timeline", async () => onEvents(await refreshRecent()));
+const refreshSpreads = needingRight("spread", "events", refreshSpread);
 const update = {
   status: repeat(refreshStatus, 2000),
   members: repeat(refreshMembers, 10000),
-  events: repeat(async () => onEvents(await refreshTimeline()), 1000),
-  earlier: repeat(() => refreshEarlier(state.members), 500),
+  events: repeat(refreshEvents, 1000),
+  earlier: repeat(async () => await refreshEarlier(state.members) && show(), 500),
   problems: repeat(refreshTroubles, 2000),
   detail: repeat(() => refreshDetail(state.members), 2000),
   services: repeat(refreshServices, 3000),
   keys: repeat(async () => place.view === "store" && state.store && refreshKeys(state.store.store), 2000),
-  spread: repeat(async () => place.view === "spread" && refreshSpread(), 5000),
+  spread: repeat(async () => place.view === "spread" && refreshSpreads(), 3000),
 };
 
 // ---- members
@@ -53,8 +58,10 @@ function showCounts() {
 
 function show() {
   showStage();
+  showTimeline();
+  showSpread(state.members);
   if (state.members.length === 0) return;
-  const found = state.members.filter((m) => isFound(`${m.name} ${endpoint(m)} ${m.status} ${tagsOf(m).join(" ")}`));
+  const found = state.members.filter(isMemberFound);
   const shown = found.filter((m) => !place.status || m.status === place.status);
   chips(at("counts"), "status", STATUSES, found.map((m) => m.status));
   at("alone").hidden = state.members.length !== 1;
@@ -63,12 +70,14 @@ function show() {
   showMembers(shown, state.members, place.member);
   showMap(shown, place.member);
   showDetail(state.members);
+  showDiagnoses(state.members);
   update.detail();
 }
 
 async function refreshMembers() {
   state.members = await read(`/v1/members${document.hidden ? "" : "?health=ask"}`);
   for (const m of state.members.filter((one) => one.status === "failed" || one.status === "left")) [m.map_ms, m.rtt_ms] = [m.rtt_ms, undefined]; // nothing measures it any more, but the map keeps its place
+  noteSelf(state.members.find((m) => m.self));
   loaded("members");
   loaded("map");
   show();
@@ -83,9 +92,12 @@ function onEvents(events) {
   for (const event of events.slice(-20)) {
     if (event.cause?.accuser && agentTime() - event.time_ms < 5000) showWord(event.cause.accuser, event.member?.name, statusOf(event.event));
   }
-  if (has(/^member-/)) update.members();
+  if (has(/^member-|^start$/)) update.members();
+  if (has(/^start$|^user$/)) update.spread();
   if (has(/^service-/)) update.services();
   if (has(/^problem-/)) update.problems();
+  if (state.members.length > 0) loaded("timeline");
+  showTimeline();
   showDiagnoses(state.members);
 }
 
@@ -107,6 +119,7 @@ function remember(s) {
 async function refreshTroubles() {
   const causes = () => JSON.stringify([...troubles].map(([name, one]) => [name, one.cause])), known = causes();
   Object.assign(state, await refreshProblems(state.members));
+  noteProblems(state.problems);
   showHealth();
   if (causes() !== known) show();
 }
@@ -123,8 +136,9 @@ function showHealth() {
 
 async function refreshStatus() {
   const s = await read("/v1/status", 5000).catch(noteSilence);
-  if (!s) return;
+  if (!s) return showStoreView();
   noteAnswer();
+  if (before && JSON.stringify(before.members) !== JSON.stringify(s.members)) update.members(); // not every reader has the timeline
   setAgentTime(s.unix_ms);
   state.store = s.store && await read("/v1/store", 5000); // first all that is asked, then all that is drawn, at once
   const rates = remember(s);
@@ -163,11 +177,15 @@ function refreshStore(s) {
   at("tile-store").textContent = up === 0 ? "alone" : `${equal + 1} of ${up + 1}`; // this node is a replica too
   at("tile-store").className = `value ${status}`;
   at("tile-root").textContent = `${up === 0 ? "" : "replicas agree on "}${short(s.store.entries)} ${s.store.entries === 1 ? "entry" : "entries"}`;
-  if (place.view === "store") {
-    showStore(state.store);
-    update.keys();
-    sparkline(at("spark-repairs"), [history.repairs]);
-  }
+  showStoreView();
+  update.keys();
+}
+
+function showStoreView() {
+  if (place.view !== "store" || !state.store) return;
+  showStore(state.store);
+  showKeys(state.store.store);
+  sparkline(at("spark-repairs"), [history.repairs]);
 }
 
 // ---- views, keyboard and mouse
@@ -187,19 +205,27 @@ function showView() {
   at(place.view === "timeline" ? "stage" : "side").append(at("timeline-section"), ...(place.view === "timeline" ? [] : [at("node-section")]));
 }
 
+const focusView = () => at(`${place.view}-section`).focus({ preventScroll: true });
+
 // The address has changed.
 function onMove() {
-  if (document.body.dataset.view !== place.view) showView();
+  const focused = document.activeElement, isNewView = document.body.dataset.view !== place.view;
+  if (isNewView) showView();
   at("search").value = place.q;
   at("key-prefix").value = place.prefix;
   show();
-  showTimeline();
   showServices();
-  if (place.view === "store" && state.store) showStore(state.store);
+  showStoreView();
+  if (focused !== document.body && (document.activeElement === document.body || !document.activeElement.checkVisibility())) focusView();
   ({ store: update.keys, services: update.services, spread: update.spread })[place.view]?.();
 }
 
 const look = (view) => go({ view });
+
+function jumpTo(view) {
+  look(view);
+  focusView();
+}
 
 // A row does what its button does, wherever it is clicked.
 function onRowClick(event) {
@@ -209,7 +235,7 @@ function onRowClick(event) {
 
 function onKey(event) {
   const isTyping = document.activeElement?.matches("input") || document.querySelector("dialog[open]") !== null;
-  const onRow = document.activeElement?.closest?.("tr[data-name]");
+  const onRow = document.activeElement?.closest?.("tr[data-name]"), list = at(`${place.view}-section`).querySelector("[data-rows]");
   if (event.ctrlKey || event.metaKey || event.altKey) return;
   if (event.key === "Escape" && document.querySelector("dialog[open]") === null) {
     if (isTyping && !place.q) document.activeElement.blur();
@@ -217,10 +243,11 @@ function onKey(event) {
   } else if (event.key === "Enter" && onRow) choose(onRow.dataset.name);
   else if ((event.key === "ArrowDown" || event.key === "ArrowUp") && (onRow || document.activeElement === at("search")) && place.view === "members") {
     moveFocus(event.key === "ArrowDown" ? 1 : -1);
-  } else if (isTyping) return;
+  } else if (event.key === "ArrowDown" && document.activeElement.matches("#search, #key-prefix") && list) enter(list);
+  else if (isTyping) return;
   else if (event.key === "/") at("search").focus();
   else if (event.key === "?") at("help").showModal();
-  else if (VIEWS[Number(event.key) - 1]) look(VIEWS[Number(event.key) - 1]);
+  else if (VIEWS[Number(event.key) - 1]) jumpTo(VIEWS[Number(event.key) - 1]);
   else return;
   if (event.key !== "Escape") event.preventDefault();
 }
@@ -243,6 +270,8 @@ function start() {
   at("keys-more").addEventListener("click", () => { wantMoreKeys(); update.keys(); });
   document.addEventListener("click", onRowClick);
   document.addEventListener("keydown", onKey);
+  startToken();
+  startRows();
   startMap(choose);
   startAddress(onMove);
 }

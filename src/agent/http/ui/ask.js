@@ -3,33 +3,14 @@
 // Asking the agent, with its token when it wants one. Its answers are beside the page, wherever a proxy has put both. The page polls and holds no
 // connection open, because a browser has only six for all tabs of one agent.
 
-import { at } from "./draw.js";
-
-let asking = null;
-function askForToken(wasWrong) {
-  asking ??= new Promise((resolve) => {
-    if (wasWrong) at("token-word").textContent = "Wrong token. Enter the one that the agent was started with (--http-token).";
-    at("token").value = "";
-    at("ask").showModal();
-    at("ask").addEventListener("close", () => {
-      sessionStorage.setItem("token", at("token").value);
-      asking = null;
-      resolve();
-    }, { once: true });
-  });
-  return asking;
-}
-
-// Headers take bytes, so a letter beyond Latin-1 goes as the bytes of its UTF-8.
-const bytesOf = (text) => String.fromCharCode(...new TextEncoder().encode(text));
+import { at, loaded, make, patch } from "./draw.js";
+import { askForToken, headersOf, token } from "./token.js";
 
 async function ask(path, patience) {
   for (;;) {
-    const token = sessionStorage.getItem("token");
-    const headers = token ? { Authorization: `Bearer ${bytesOf(token)}` } : {};
-    const answer = await fetch(`..${path}`, { headers, cache: "no-store", signal: AbortSignal.timeout(patience) });
+    const shown = token(), answer = await fetch(`..${path}`, { headers: headersOf(shown), cache: "no-store", signal: AbortSignal.timeout(patience) });
     if (answer.status !== 401) return answer;
-    if (token === sessionStorage.getItem("token")) await askForToken(Boolean(token));
+    if (shown === token()) await askForToken();
   }
 }
 
@@ -44,6 +25,23 @@ export const unless = (status) => (error) => {
   if (error.status !== status) throw error;
   return null;
 };
+
+// Why the reader may not see this, and what to do. Without a token the agent goes by the local user, and its reason has the remedy.
+export const refusalOf = (what, error) => [make("strong", "", `${token() ? "This token" : "Your user"} may not read ${what}.`), make("span", "dim", `${error.message}.`),
+  ...(token() ? [make("button", "chip sign-out", "Change the token")] : [])];
+
+// Wraps the work of a section that needs a right. After a refusal it asks again only with another token, because the agent logs each one.
+export function needingRight(name, what, work) {
+  let refused;
+  return async () => {
+    if (refused === token()) return;
+    const error = await work().then(() => null, (one) => (one.status === 403 ? one : Promise.reject(one)));
+    refused = error ? token() : undefined;
+    if (error) loaded(name);
+    at(`${name}-section`).classList.toggle("is-refused", error !== null);
+    patch(at(`${name}-refusal`), error ? refusalOf(what, error) : []);
+  };
+}
 
 // Lists the requests that the agent refuses, until they succeed again. An agent that does not answer at all has its own notice.
 const failures = new Map();

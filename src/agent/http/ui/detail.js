@@ -6,6 +6,7 @@ import { place } from "./address.js";
 import { read, unless } from "./ask.js";
 import { diagnosisOf } from "./diagnosis.js";
 import { advice, at, endpoint, facts, healthOf, inWords, line, make, milliseconds, moment, patch, prose, statusOf, tagsOf, troubles, withDates } from "./draw.js";
+import { sinceOf } from "./history.js";
 import { servicesOf } from "./services.js";
 
 let shown = "", opener = null;
@@ -20,14 +21,15 @@ function open(name) {
   patch(at("detail-title"), [make("bdi", "", name)]);
   for (const id of ["diagnosis", "member-services", "why"]) at(id).replaceChildren();
   if (!hasFocus) opener = document.activeElement;
-  (name ? at("detail") : opener)?.focus({ preventScroll: true });
+  (name ? at("detail") : opener?.checkVisibility() ? opener : at(`${place.view}-section`)).focus({ preventScroll: true });
 }
 
 export function showDetail(members) {
   if (shown !== place.member) open(place.member);
-  const m = members.find((one) => one.name === shown);
+  const m = members.find((one) => one.name === shown), since = m && sinceOf(m);
   facts(at("facts"), !m ? { status: "not a member" } : {
-    status: make("span", `status ${m.status}`, m.status), since: moment(m.since_ms), "estimated round trip": m.self ? "this node" : milliseconds(m.rtt_ms), health: healthOf(m),
+    status: make("span", `status ${m.status}`, m.status), since: `${moment(since.ms)}${since.isBound ? " or earlier" : ""}`,
+    "estimated round trip": m.self ? "this node" : milliseconds(m.rtt_ms), health: healthOf(m),
     address: endpoint(m), incarnation: m.incarnation, software: m.hearsay ? "hearsay" : m.status === "alive" ? "not known to be hearsay" : "",
     tags: make("span", "", ...tagsOf(m).map((tag) => make("span", "tag", tag))),
   });

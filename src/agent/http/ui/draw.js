@@ -53,12 +53,32 @@ function morph(box, fresh) {
   });
 }
 
+// If the element has had the focus and is gone or hidden, the section around the box gets it.
+export function keepFocus(element, box) {
+  const isLost = document.activeElement === document.body || document.activeElement === element;
+  if (element && element !== document.body && isLost && !element.checkVisibility()) box.closest("section")?.focus({ preventScroll: true });
+}
+
+// A redrawn button may have another count in its text, or lead elsewhere now.
+function successorOf(button, box) {
+  const all = [...box.querySelectorAll("button")], hasText = (one) => one.textContent === button.textContent, hasGoal = (one) => one.dataset.go === button.dataset.go;
+  return all.find((one) => hasText(one) && hasGoal(one)) ?? all.find(hasText) ?? all.find(hasGoal);
+}
+
 // As replaceChildren, but it changes only what differs, so selected text and the focus stay. The children must have no listeners.
 export function patch(box, children) {
-  const focused = box.contains(document.activeElement) ? document.activeElement : null;
+  const focused = box !== document.activeElement && box.contains(document.activeElement) ? document.activeElement : null;
   morph(box, make("div", "", ...children));
-  if (focused && !focused.isConnected) [...box.querySelectorAll("button")].find((one) => one.textContent === focused.textContent)?.focus({ preventScroll: true });
+  if (focused && !focused.isConnected) successorOf(focused, box)?.focus({ preventScroll: true });
+  keepFocus(focused, box);
 }
+
+// Says so if the search has emptied a list.
+export function noteNoMatch(id, what, isEmpty) {
+  patch(at(id), isEmpty && place.q.trim() ? [`No ${what} matches “`, make("bdi", "", place.q), "”. ", link("Clear the search", { q: "" }, "link more")] : []);
+}
+
+export const some = (names, count = names.length, most = 3) => `${names.slice(0, most).join(", ")}${count > most ? ` and ${count - most} more` : ""}`;
 
 // Buttons that narrow a list by a field of the address; a key is also the class. values has the key of each item, if items are to be counted.
 export function chips(box, field, keys, values, wordOf = (key) => key) {
@@ -131,7 +151,7 @@ export function sparkline(box, lists) {
 
 export const statusOf = (event) => ({ "member-join": "alive", "member-alive": "alive", "member-suspect": "suspect", "member-failed": "failed", "member-learned": "failed",
   "member-leave": "left", "member-reap": "left", "member-update": "mark", user: "mark", query: "mark", conflict: "failed", "foreign-cluster": "failed", "problem-end": "alive",
-  "service-passing": "alive", "service-warning": "suspect", "service-critical": "failed", "service-failed": "failed", "service-maintenance": "left", "service-removed": "left" })[event] ?? "";
+  "service-passing": "alive", "service-back": "mark", "service-warning": "suspect", "service-critical": "failed", "service-failed": "failed", "service-maintenance": "left", "service-removed": "left" })[event] ?? "";
 
 // What the agent says of an event: the first words, and the evidence behind the colon.
 export function inWords(event) {

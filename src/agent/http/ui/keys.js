@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: MIT
 //
-// The keys of the store, a page at a time, and the value of the one that is chosen. Both may be any bytes: what is no text is shown as hexadecimal.
+// The keys of the store, a page at a time, and the value of the one that is chosen. Both may be any bytes: what is no text is shown as hexadecimal,
+// and labelled so.
 
 import { place } from "./address.js";
-import { read, unless } from "./ask.js";
-import { age, at, bytes, link, make, moment, patch, prose } from "./draw.js";
+import { read, refusalOf, unless } from "./ask.js";
+import { age, at, bytes, keepFocus, link, make, moment, noteNoMatch, patch, prose } from "./draw.js";
+import { token } from "./token.js";
 
 const PAGE = 100, SHOWN = 65536, SERVICES = "_service/";
-let search = "", pages = 1, listed = "", entries = [], hasHidden = false, opened = { key: "", version: "" };
+const MARKS = { "utf-8": [0xef, 0xbb, 0xbf], "utf-16le": [0xff, 0xfe], "utf-16be": [0xfe, 0xff] };
+// Each has what was asked, and the store's newest change at that time; then the answer or the error.
+let listed = {}, opened = {}, pages = 1, shownKey = "";
 
 const decode = (base64) => Uint8Array.from(atob(base64), (c) => c.charCodeAt(0));
 const bytesOf = (entry) => (entry.key === undefined ? decode(entry.key_base64) : new TextEncoder().encode(entry.key));
@@ -16,72 +20,114 @@ const inPath = (data) => Array.from(data, (byte) => `%${byte.toString(16).padSta
 const nameOf = (entry) => inPath(bytesOf(entry)).replace(/%[2-7]./g, (code) => /[\w./-]/.exec(decodeURIComponent(code))?.[0] ?? code);
 const writerOf = (entry) => entry.writer ?? "a former member";
 
+// The text, and its form unless that is plain UTF-8.
 function readable(data) {
-  const shown = data.slice(0, SHOWN);
-  const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(shown, { stream: data.length > SHOWN }); // only a cut may end inside a character
-  return /[\ufffd\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]|^\ufeff/.test(text) ? Array.from(shown, (byte) => byte.toString(16).padStart(2, "0")).join(" ") : text;
+  const shown = data.slice(0, SHOWN), marked = Object.keys(MARKS).find((name) => MARKS[name].every((byte, i) => data[i] === byte));
+  try {
+    const text = new TextDecoder(marked, { fatal: true }).decode(shown, { stream: data.length > SHOWN }); // only a cut may end inside a character
+    if (!/[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]/.test(text)) return { text, form: marked && `${marked.toUpperCase()} with a byte-order mark` };
+  } catch {
+    // it is not in that encoding
+  }
+  return { text: Array.from(shown, (byte) => byte.toString(16).padStart(2, "0")).join(" "), form: "hexadecimal" };
 }
 
+const labelOf = (form) => (form ? make("span", "tag", form) : null);
+
 function rowOf(entry) {
-  const row = make("tr", "", make("td", "name", link(readable(bytesOf(entry)), { key: nameOf(entry) })), make("td", "number", bytes(entry.size)),
+  const { text, form } = readable(bytesOf(entry));
+  const row = make("tr", "", make("td", "name", link(text, { key: nameOf(entry) }), labelOf(form)), make("td", "number", bytes(entry.size)),
     make("td", "written dim", `${age(entry.written_ms)} ago by `, make("bdi", "", writerOf(entry))),
     entry.ttl_s === undefined ? make("td") : make("td", "number ttl", age(Date.now(), entry.read_ms + entry.ttl_s * 1000)));
   row.setAttribute("aria-selected", String(nameOf(entry) === place.key));
   return row;
 }
 
+// ---- drawing. An answer to an earlier search or key never passes for the one that is awaited.
+
+const searchOf = () => JSON.stringify([place.prefix, place.q, token()]);
+const choiceOf = () => JSON.stringify([place.key, token()]);
+
+function showList(count) {
+  const { entries = [], more, hasHidden, warning, error, asked } = listed.asked === searchOf() ? listed : {}, focused = document.activeElement;
+  const isEmpty = asked !== undefined && !error && entries.length === 0;
+  patch(at("keys"), entries.map(rowOf));
+  at("keys-more").hidden = !more;
+  keepFocus(focused, at("keys"));
+
+  patch(at("keys-refusal"), error?.status !== 403 ? []
+    : refusalOf(!token() ? "keys" : place.prefix ? "this prefix" : "all keys. Enter a prefix that it may read", error));
+  at("keys-warning").textContent = error && error.status !== 403 ? `The search failed: ${error.message}.` : warning ?? "";
+  at("keys-none").textContent = asked === undefined ? "Reading the keys …" : !isEmpty || place.q.trim() ? "" : place.prefix ? "No key has this prefix." : "No keys yet.";
+  noteNoMatch("keys-no-match", "key", isEmpty);
+  at("keys-hidden").textContent = hasHidden ? `The store's ${count} entries include those of services. The prefix ${SERVICES} lists them.` : "";
+}
+
+function noteOn({ asked, entry, error }) {
+  if (!place.key) return "Choose a key to see its value.";
+  if (asked === undefined) return document.body.classList.contains("is-stale") ? "The agent does not answer, so the value is unknown." : "Reading the value …";
+  if (error) return `Cannot read the value: ${error.message}.`;
+  if (!entry) return "This key does not exist. It may have been deleted or have expired.";
+  return `Written by ${writerOf(entry)} at ${moment(entry.written_ms)}.${entry.size > SHOWN ? ` These are the first ${bytes(SHOWN)} of ${bytes(entry.size)}.` : ""}`;
+}
+
+function showValue() {
+  const known = opened.asked === choiceOf() ? opened : {}, entry = known.entry ?? listed.entries?.find((one) => nameOf(one) === place.key);
+  patch(at("value-title"), [entry ? readable(bytesOf(entry)).text : place.key || "Value"]);
+  patch(at("value-form"), [labelOf(known.value?.form)]);
+  patch(at("value"), [known.value?.text ?? ""]);
+  at("value").hidden = !known.value;
+  patch(at("value-note"), prose(noteOn(known)));
+
+  const now = `${place.key} ${known.asked}`; // the value needs more room than the note before it
+  if (place.key && now !== shownKey) at("value-box").scrollIntoView({ block: "nearest" });
+  shownKey = now;
+}
+
+export function showKeys(store) {
+  showList(store.entries);
+  showValue();
+}
+
+// ---- asking
+
 // Entries of services would bury the other keys, so they are listed only for those who ask for them.
 const isHidden = (entry) => entry.key?.startsWith(SERVICES) && !place.prefix && !place.q.includes("_serv");
 
 // The agent searches a limited number of keys for each request, and says where to go on.
 async function list() {
-  const wanted = search, found = [], path = `/v1/kv/?key=${encodeURIComponent(place.prefix)}&keys&partial&limit=${PAGE}&match=${encodeURIComponent(place.q)}`;
-  let answer = { more: true }, skips = false;
-  for (let after = ""; found.length < pages * PAGE && wanted === searchOf();) {
+  const wanted = searchOf(), entries = [], path = `/v1/kv/?key=${encodeURIComponent(place.prefix)}&keys&partial&limit=${PAGE}&match=${encodeURIComponent(place.q)}`;
+  let answer = { more: true }, hasHidden = false;
+  for (let after = ""; entries.length < pages * PAGE && wanted === searchOf();) {
     answer = await read(path + after);
-    found.push(...answer.entries.filter((entry) => !isHidden(entry)).map((entry) => ({ ...entry, read_ms: Date.now() })));
-    skips ||= answer.entries.some(isHidden);
+    entries.push(...answer.entries.filter((entry) => !isHidden(entry)).map((entry) => ({ ...entry, read_ms: Date.now() })));
+    hasHidden ||= answer.entries.some(isHidden);
     if (!answer.more) break;
     const next = answer.next ? atob(answer.next) : String.fromCharCode(...bytesOf(answer.entries.at(-1)));
     after = `&after_base64=${encodeURIComponent(btoa(isHidden({ key: next }) && next < `${SERVICES}\xff` ? `${SERVICES}\xff` : next))}`;
   }
-  [entries, hasHidden] = [found, skips];
-  at("keys-more").hidden = !answer.more;
-  at("keys-none").hidden = entries.length > 0;
-  at("keys-warning").textContent = answer.warning ?? "";
+  return wanted === searchOf() ? { entries, hasHidden, more: answer.more, warning: answer.warning } : { asked: undefined };
 }
 
-// The results of an earlier search must not pass for those of this one.
-function showFailure(error) {
-  if (!error.status) throw error; // the head of the page says that the agent is silent
-  entries = [];
-  at("keys-more").hidden = at("keys-none").hidden = true;
-  at("keys-warning").textContent = `The search failed: ${error.message}.`;
+async function open() {
+  const entry = await read(`/v1/kv/?key=${place.key.replace(/[^\w./%-]/gu, encodeURIComponent)}&format=json`).catch(unless(404));
+  return { entry, value: entry && readable(decode(entry.value)) };
 }
 
-async function open(key) {
-  if (key === opened.key && entries.some((entry) => nameOf(entry) === key && entry.version === opened.version)) return;
-  const entry = key ? await read(`/v1/kv/?key=${key.replace(/[^\w./%-]/gu, encodeURIComponent)}&format=json`).catch(unless(404)) : null;
-  at("value").hidden = entry === null;
-  patch(at("value-title"), [entry ? readable(bytesOf(entry)) : key || "Value"]);
-  patch(at("value"), [entry ? readable(decode(entry.value)) : ""]);
-  patch(at("value-note"), prose(!key ? "Choose a key to see its value." : !entry ? "This key does not exist. It may have been deleted or have expired."
-    : `Written by ${writerOf(entry)} at ${moment(entry.written_ms)}.${entry.size > SHOWN ? ` These are the first ${bytes(SHOWN)} of ${bytes(entry.size)}.` : ""}`));
-  if (key && key !== opened.key) at("value-box").scrollIntoView({ block: "nearest" });
-  opened = { key, version: entry?.version ?? "" };
+// Nothing is read again while the store's newest change stays, and a refusal stands for as long as the question does.
+async function renew(known, asked, change, work) {
+  const isSettled = known.error ? known.error.status === 403 : known.change === change && !known.warning;
+  if (known.asked === asked && isSettled) return known;
+  return { asked, change, ...await work().catch((error) => (error.status ? { error } : Promise.reject(error))) }; // the head of the page reports silence
 }
 
-const searchOf = () => JSON.stringify([place.prefix, place.q]);
+export async function refreshKeys(store) {
+  if (listed.asked !== searchOf()) pages = 1;
+  listed = await renew(listed, searchOf(), `${store.change} ${pages}`, list);
 
-// Nothing is read again while the number of the store's newest change stays.
-export async function refreshKeys({ change, entries: count }) {
-  if (search !== searchOf()) [search, pages, listed] = [searchOf(), 1, ""];
-  const now = `${change} ${pages}`, isStale = now !== listed || at("keys-warning").textContent !== "";
-  if (isStale) await list().catch(showFailure);
-  patch(at("keys"), entries.map(rowOf));
-  at("keys-hidden").textContent = hasHidden ? `The store's ${count} entries include those of services. The prefix ${SERVICES} lists them.` : "";
-  if (isStale || opened.key !== place.key) await open(place.key);
-  listed = now;
+  const isUnchanged = opened.asked === choiceOf() && listed.entries?.some((one) => nameOf(one) === place.key && one.version === opened.entry?.version);
+  if (place.key && !isUnchanged) opened = await renew(opened, choiceOf(), store.change, open);
+  showKeys(store);
 }
 
 export function wantMoreKeys() {

@@ -2,18 +2,27 @@
 //
 // The table of members. A row is made anew only when what it shows has changed, so that a thousand of them cost little.
 
-import { place } from "./address.js";
-import { age, at, endpoint, healthOf, link, make, milliseconds, patch, tagsOf, titled, troubles } from "./draw.js";
+import { isFound, place } from "./address.js";
+import { age, at, endpoint, healthOf, keepFocus, link, make, milliseconds, noteNoMatch, patch, tagsOf, troubles } from "./draw.js";
+import { sinceOf } from "./history.js";
 
 const ORDER = ["failed", "suspect", "leaving", "alive", "left", "none"];
 const ROWS_MOST = 1000; // a browser needs seconds to lay out ten times as many
+const SEVERITIES = ["critical", "warning", "note"];
+
+// The worst first: causes by severity and name, then scores, then members that have not said how they are, then the healthy ones.
+function healthOrder(m) {
+  const trouble = troubles.get(m.name), score = m.status === "alive" ? m.health?.score : undefined;
+  return trouble ? `0 ${SEVERITIES.indexOf(trouble.severity)} ${trouble.cause}` : score > 0 ? `1 ${1000 - score}` : score === undefined ? "2" : "3";
+}
+
 const columns = [
   ["name", "Name", (m) => m.name],
   ["status", "Status", (m) => ORDER.indexOf(m.status)],
-  ["health", "Health", (m) => -(m.health?.score ?? 0.5)],
+  ["health", "Health", healthOrder],
   ["rtt_ms", "RTT (est.)", (m) => m.rtt_ms ?? (m.self ? -1 : Infinity)],
-  ["addr", "Address", (m) => m.addr.padStart(45)],
-  ["since_ms", "Since", (m) => -m.since_ms],
+  ["addr", "Address", endpoint],
+  ["since_ms", "Since", (m) => -sinceOf(m).ms],
   ["tags", "Tags", (m) => tagsOf(m).join()],
 ];
 const natural = new Intl.Collator(undefined, { numeric: true });
@@ -27,7 +36,14 @@ function compare(a, b) {
   return (isDescending ? -order : order) || natural.compare(a.name, b.name);
 }
 
-// One line, however many there are; the member's story has them all.
+export const isMemberFound = (m) => !place.q || isFound([m.name, m.self ? "this node" : "", m.status, healthOf(m).textContent, endpoint(m), ...tagsOf(m)].join(" "));
+
+function ageOf(m) {
+  const { ms, isBound } = sinceOf(m);
+  return `${isBound ? "≥ " : ""}${age(ms)}`;
+}
+
+// A few lines, however many there are; the member's story has them all.
 function tagCell(tags) {
   const cell = make("td", "tags", make("div", "", ...tags.map((tag) => make("span", "tag", tag))));
   cell.title = tags.join("\n");
@@ -36,18 +52,18 @@ function tagCell(tags) {
 
 function cells(m) {
   return [
-    make("td", "name", titled("span", "", m.name), m.self ? make("span", "tag own", "this node") : null),
+    make("td", "name", make("span", "", m.name), m.self ? make("span", "tag own", "this node") : null),
     make("td", "", make("span", `status ${m.status}`, m.status)),
     make("td", "health", healthOf(m)),
     make("td", "number rtt", milliseconds(m.self ? undefined : m.rtt_ms) || "–"),
     make("td", "number address", endpoint(m)),
-    make("td", "number since", age(m.since_ms)),
+    make("td", "number since", ageOf(m)),
     tagCell(tagsOf(m)),
   ];
 }
 
 function rowOf(m, selected) {
-  const shown = JSON.stringify([m.status, troubles.get(m.name)?.cause, m.health?.score, m.health?.pauses, m.rtt_ms?.toPrecision(2), m.addr, m.port, age(m.since_ms), m.tags]);
+  const shown = JSON.stringify([m.status, healthOrder(m), m.health?.pauses, m.rtt_ms?.toPrecision(2), m.addr, m.port, ageOf(m), m.tags]);
   let row = rows.get(m.name);
   if (!row) {
     row = { line: make("tr"), shown: "" };
@@ -70,12 +86,14 @@ export function showMembers(shown, all, selected) {
   if (body.children.length !== lines.length || lines.some((one, i) => body.children[i] !== one)) {
     body.replaceChildren(...lines);
     if (focused?.matches?.("tr[data-name]") && focused.isConnected) focused.focus({ preventScroll: true });
+    keepFocus(focused, body);
   }
   for (const [name, row] of rows) {
     if (!row.line.isConnected) rows.delete(name);
   }
   if (lines.length > 0 && !lines.some((one) => one.tabIndex === 0)) lines[0].tabIndex = 0;
-  at("none").hidden = shown.length > 0;
+  at("none").hidden = shown.length > 0 || place.q !== "";
+  noteNoMatch("members-no-match", "member", shown.length === 0);
   at("members-cut").hidden = shown.length <= ROWS_MOST;
   at("members-title").textContent = shown.length === all.length ? `Members (${shown.length})` : `Members (${shown.length} of ${all.length})`;
   document.body.dataset.members = all.length;

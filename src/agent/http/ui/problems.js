@@ -3,7 +3,7 @@
 // The head of the page: whether the agent answers, and the incidents and problems of all members. The page itself decides nothing about the cluster.
 
 import { read } from "./ask.js";
-import { advice, age, at, link, make, moment, patch, prose, since, troubles } from "./draw.js";
+import { advice, age, at, link, make, moment, patch, prose, since, some, troubles } from "./draw.js";
 
 const PATIENCE_MS = 4000; // one request that fails is no silence
 const SEVERITIES = ["critical", "warning", "note"];
@@ -21,7 +21,9 @@ export function noteAnswer() {
   showLink(true);
 }
 
-export function noteSilence() {
+// A refusal is an answer, whereas other errors may come from a proxy.
+export function noteSilence(error) {
+  if (error.status === 403) throw error;
   if (Date.now() - answeredAt < PATIENCE_MS) return;
   showLink(false);
   document.title = "no answer · hearsay";
@@ -30,7 +32,6 @@ export function noteSilence() {
     : `The agent has not answered since ${moment(answeredAt)} (${age(answeredAt, Date.now())}). The page shows what it said last, and keeps trying.`;
 }
 
-const some = (names, count) => `${names.slice(0, 3).join(", ")}${count > 3 ? ` and ${count - 3} more` : ""}`;
 const silenceOf = (members) => `No list of problems from ${some(members.map((m) => `${m.name}${m.last_answer_ms ? ` since ${moment(m.last_answer_ms)}` : ""}`), members.length)}.`;
 
 function lineOf(problem, members) {

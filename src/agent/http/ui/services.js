@@ -4,11 +4,12 @@
 
 import { isFound, place } from "./address.js";
 import { read, unless } from "./ask.js";
-import { at, chips, endpoint, link, loaded, make, milliseconds, patch, prose, since } from "./draw.js";
+import { at, chips, endpoint, link, loaded, make, milliseconds, noteNoMatch, patch, prose, since } from "./draw.js";
 
 const HEALTHS = ["unhealthy", "warning", "healthy"], STATES = ["failed", "critical", "maintenance", "warning", "passing"];
 const NAMES_MOST = 1000, INSTANCES_MOST = 200, TROUBLES_MOST = 3;
 let all = [], troubles = new Map(), opened = { name: "", instances: [] };
+let catalog = { index: null, byName: new Map() }; // all instances, which only a search needs
 
 // Counts, filters and colours all come from these.
 const healthOf = (service) => (service.healthy < service.instances ? "unhealthy" : service.warning > 0 ? "warning" : "healthy");
@@ -23,26 +24,38 @@ const worstFirst = (instances) => instances.toSorted((a, b) => STATES.indexOf(st
 export const reasonOf = (one) => (stateOf(one) === "failed" ? "" : [one.check && `check ${one.check}`, one.output].filter(Boolean).join(": "));
 
 const hasWeights = (one) => one.weights.passing !== 1 || one.weights.warning !== 1;
+const labelsOf = (one) => [...one.tags, ...Object.entries(one.meta).map(([key, value]) => `${key}=${value}`)];
+const tagsOf = (one) => make("span", "", ...labelsOf(one).map((tag) => make("span", "tag", tag)));
+const endpointOf = (one) => endpoint({ addr: one.address, port: one.port });
+
+const isInstanceFound = (one) => isFound([one.name, one.id, one.node, endpointOf(one), wordOf(stateOf(one)), one.standby ? "standby" : "", reasonOf(one), ...labelsOf(one)].join(" "));
+const isNameFound = (service) => isFound(service.name);
+const instancesFound = (service) => (catalog.byName.get(service.name) ?? []).filter(isInstanceFound);
 
 // Beside instances with weights, a weight of 1 is worth showing too.
 function instanceOf(one, title, showsWeight = hasWeights(one)) {
-  const tags = [...one.tags, ...Object.entries(one.meta).map(([key, value]) => `${key}=${value}`)];
   return make("div", "instance", badgeOf(one), make("strong", "", title), one.id === one.name ? null : make("span", "", one.id), since(one.since_ms),
-    make("span", "dim", endpoint({ addr: one.address, port: one.port })), one.rtt_ms && stateOf(one) !== "failed" ? make("span", "number", milliseconds(one.rtt_ms)) : null,
+    make("span", "dim", endpointOf(one)), one.rtt_ms && stateOf(one) !== "failed" ? make("span", "number", milliseconds(one.rtt_ms)) : null,
     showsWeight ? make("span", "weight", `weight ${one.weight}`) : null, one.standby ? make("span", "standby", one.offered ? "standby, in use" : "standby") : null,
-    make("span", "", ...tags.map((tag) => make("span", "tag", tag))), make("div", "cause", ...prose(reasonOf(one))));
+    tagsOf(one), make("div", "cause", ...prose(reasonOf(one))));
 }
 
 function troubleOf(one) {
   return make("div", "trouble", badgeOf(one), " on ", make("bdi", "", one.node), " ", since(one.since_ms), " ", make("span", "dim", ...prose(reasonOf(one).split("\n")[0])));
 }
 
+// Shows why a search has found a service whose name does not match.
+function matchOf(one) {
+  return make("div", "trouble", badgeOf(one), " on ", make("bdi", "", one.node), " ", make("span", "dim", endpointOf(one)), " ", tagsOf(one), " ", make("span", "dim", ...prose(reasonOf(one))));
+}
+
 function nameRow(service) {
-  const isOpen = service.name === place.service, found = isOpen ? [] : troubles.get(service.name) ?? [];
+  const isOpen = service.name === place.service, isByName = isNameFound(service);
+  const found = isOpen ? [] : isByName ? troubles.get(service.name) ?? [] : worstFirst(instancesFound(service));
   const button = link(service.name, { service: isOpen ? "" : service.name, state: "" });
   button.setAttribute("aria-expanded", String(isOpen));
   const row = make("tr", "", make("td", "name", button), make("td", "", make("span", `status ${colourOf(service)}`, `${service.healthy} of ${service.instances}`)),
-    make("td", "troubles", ...found.slice(0, TROUBLES_MOST).map(troubleOf), rest(found.length, TROUBLES_MOST),
+    make("td", "troubles", ...found.slice(0, TROUBLES_MOST).map(isByName ? troubleOf : matchOf), rest(found.length, TROUBLES_MOST),
       service.warning > 0 ? make("span", "status warning", `${service.warning} with a warning`) : null));
   row.setAttribute("aria-selected", String(isOpen));
   return row;
@@ -64,13 +77,15 @@ export function showServices() {
   at("services-off").hidden = all !== null;
   at("services-on").hidden = all === null;
   if (all === null || place.view !== "services") return;
-  const found = all.filter((one) => isFound(`${one.name} ${(troubles.get(one.name) ?? []).map((i) => `${i.node} ${stateOf(i)} ${reasonOf(i)}`).join(" ")}`));
+  const found = all.filter((one) => isNameFound(one) || instancesFound(one).length > 0);
   chips(at("service-health"), "health", HEALTHS, found.map(healthOf));
   const wanted = found.filter((one) => !place.health || healthOf(one) === place.health).toSorted((a, b) => HEALTHS.indexOf(healthOf(a)) - HEALTHS.indexOf(healthOf(b)) || isDown(b) - isDown(a));
   const shown = wanted.filter((one, i) => i < NAMES_MOST || one.name === place.service), open = shown.findIndex((one) => one.name === place.service);
-  patch(at("service-names"), shown.map(nameRow).toSpliced(open + 1, 0, instancesRow(open >= 0 && opened.name === place.service ? opened.instances : [])));
+  patch(at("service-names"), shown.map(nameRow).toSpliced(open + 1, 0, instancesRow(open >= 0 && opened.name === place.service ? opened.instances.filter(isInstanceFound) : [])));
   at("services-none").hidden = all.length > 0;
-  at("services-note").textContent = wanted.length > shown.length ? `${wanted.length - shown.length} more. Search to find them.` : all.length > 0 && shown.length === 0 ? "No service matches." : "";
+  at("services-note").textContent = wanted.length > shown.length ? `${wanted.length - shown.length} more. Search to find them.`
+    : found.length > 0 && shown.length === 0 ? `No service is ${place.health === "warning" ? "in warning" : place.health}.` : "";
+  noteNoMatch("services-no-match", "service", all.length > 0 && found.length === 0 && catalog.index !== null);
 }
 
 // The tile counts the services of the worst kind, and leads to them.
@@ -88,12 +103,14 @@ function showTile() {
 export const readServices = async (rest) => (await read(`/v1/services${rest}`).catch(unless(501)))?.services ?? null;
 
 export async function refreshServices() {
-  all = await readServices("");
+  const names = await read("/v1/services").catch(unless(501));
+  all = names?.services ?? null;
   showTile();
   const name = place.service, isFresh = name !== opened.name;
   if (all !== null && place.view === "services") {
     troubles = Map.groupBy(worstFirst(await readServices("?unhealthy")), (one) => one.name);
     opened = { name, instances: all.some((one) => one.name === name) ? await readServices(`/${name}`) : [] };
+    if (place.q && catalog.index !== names.index) catalog = { index: names.index, byName: Map.groupBy(await readServices("?instances"), (one) => one.name.toLowerCase()) };
   }
   loaded("services");
   showServices();

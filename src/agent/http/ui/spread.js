@@ -3,37 +3,60 @@
 // How an event went through the cluster: the share of nodes over time, and from whom each heard it, on one scale of time. The agent asks the others when
 // an event is chosen, so nothing is asked while nobody looks.
 
-import { go, isFound, place } from "./address.js";
+import { isFound, place } from "./address.js";
 import { read } from "./ask.js";
-import { age, at, clock, loaded, make, milliseconds, svg } from "./draw.js";
+import { age, at, clock, link, loaded, make, milliseconds, noteNoMatch, patch, prose, some, svg } from "./draw.js";
+import { past } from "./history.js";
 
 const CURVE = 170, BAND = 46, LEFT = 56, RIGHT = 60;
 const WAYS = { ours: "sent here", rumour: "gossip", exchange: "state sync" };
-const TRIES = 3, CROWD = 40; // so many dots have no names
-let width = 900, chosen = null, shown = null, drawn = null, tries = 0, isAsking = false, events = [];
-
-const keyOf = (event) => `${event.name} ${event.ltime}`;
-const choose = (member) => go({ member });
+const CROWD = 40; // so many dots have no names
+const ROWS_MOST = 1000, NAMED_MOST = 10, FIRST_PAUSE_MS = 2000;
+let width = 900, events = [], members = [], newest = null, drawn = {}, isAsking = false;
+let trace = {}; // of one event: the answer or the error, and when to ask again
 
 // ---- which event
 
+// An event has a name, a Lamport time, the digest of its payload, and a time at which it was seen.
+const addressOf = ({ name, ltime, digest = "" }) => ({ event: name, ltime: String(ltime), digest, seen: String(past.startedAt) });
+const chosen = () => (place.event ? place : newest);
+const keyOf = (address) => address && JSON.stringify([address.event, address.ltime, address.digest, address.seen]);
+const isSame = (event, address) => event.name === address.event && String(event.ltime) === address.ltime && (!address.digest || event.digest === address.digest);
+const traced = () => (trace.key === keyOf(chosen()) ? trace : {});
+
+// Lamport times may begin anew at a restart, so the agent may have found a later event that looks the same.
+function isForgotten({ answer, error }) {
+  const seen = Number(chosen()?.seen);
+  return error?.status === 404 || (seen > 0 && seen < past.startedAt && answer?.began_ms >= past.startedAt);
+}
+
 function showEvents() {
-  const focused = document.activeElement?.dataset?.event;
-  const rows = events.filter((event) => isFound(event.name)).map((event) => {
-    const button = make("button", "link", event.name), isShown = chosen && keyOf(chosen) === keyOf(event);
-    button.type = "button";
-    button.dataset.event = keyOf(event);
-    button.setAttribute("aria-pressed", String(Boolean(isShown)));
-    button.addEventListener("click", () => go({ event: event.name, ltime: event.ltime }));
-    const row = make("tr", "", make("td", "name", button), make("td", "number", String(event.ltime)), make("td", "number", `${age(event.heard_ms)} ago`),
-      make("td", "", event.how === "ours" ? "sent here" : `${event.from ?? "unknown"}${event.how === "exchange" ? " (state sync)" : ""}`));
-    row.setAttribute("aria-selected", String(Boolean(isShown)));
+  const found = events.map((event) => [event, event.how === "ours" ? "sent here" : `${event.from ?? "unknown"}${event.how === "exchange" ? " (state sync)" : ""}`])
+    .filter(([event, from]) => isFound(`${event.name} ${event.ltime} ${from}`));
+  patch(at("spread-events"), found.map(([event, from]) => {
+    const button = link(event.name, addressOf(event)), isShown = String(isSame(event, chosen()) && !isForgotten(traced()));
+    const row = make("tr", "", make("td", "name", button), make("td", "number", String(event.ltime)), make("td", "number", `${age(event.heard_ms)} ago`), make("td", "", from));
+    button.setAttribute("aria-pressed", isShown);
+    row.setAttribute("aria-selected", isShown);
     return row;
-  });
-  at("spread-events").replaceChildren(...rows);
-  at("spread-none").hidden = events.length > 0;
-  at("spread-on").hidden = events.length === 0;
-  if (focused !== undefined) at("spread-events").querySelector(`[data-event="${CSS.escape(focused)}"]`)?.focus();
+  }));
+  noteNoMatch("spread-no-match", "event", found.length === 0);
+  at("spread-none").hidden = events.length > 0 || place.event !== "";
+  at("spread-list").hidden = events.length === 0;
+}
+
+// ---- who has it
+
+// The agent counts those that answer. A member that has failed is missing too, and may still get the event when it returns.
+function missingOf(answer) {
+  const receivers = new Set(answer.nodes.map((node) => node.name));
+  return members.filter((m) => m.status !== "left" && !receivers.has(m.name));
+}
+
+// The answer, with figures for the whole cluster.
+function completed(answer) {
+  const missing = missingOf(answer), all = answer.heard + missing.length, timeOf = (count) => answer.nodes[count - 1]?.after_ms ?? null;
+  return { ...answer, missing, all, half_ms: timeOf(Math.ceil(all / 2)), all_ms: timeOf(all) };
 }
 
 // ---- the picture
@@ -49,7 +72,7 @@ function ticks(most, bottom) {
 }
 
 function curve(s, x) {
-  const all = Math.max(s.answered, s.heard, 1), y = (count) => 12 + (CURVE - 12) * (1 - count / all);
+  const all = Math.max(s.all, 1), y = (count) => 12 + (CURVE - 12) * (1 - count / all);
   let line = `M${LEFT},${y(0)}`;
   for (const [i, node] of s.nodes.entries()) line += `H${x(node.after_ms).toFixed(1)}V${y(i + 1).toFixed(1)}`;
   line += `H${width - RIGHT}`;
@@ -90,7 +113,7 @@ function tree(s, x) {
   const dots = [...spots.values()].flatMap((spot) => {
     const dot = svg("circle", { cx: spot.x.toFixed(1), cy: spot.y.toFixed(1), r: isCrowded ? 3 : 6, class: `dot ${isCrowded ? "small " : ""}${spot.node.how === "ours" ? "alive" : spot.node.how === "exchange" ? "suspect" : "mark"}`, "data-node": spot.node.name },
       svg("title", {}, `${spot.node.name}: after ${milliseconds(spot.node.after_ms)}, ${spot.node.how === "ours" ? "sent here" : `from ${spot.node.from ?? "an unknown node"}`}`));
-    dot.addEventListener("click", () => choose(spot.node.name));
+    dot.dataset.go = JSON.stringify({ member: spot.node.name });
     return isCrowded ? [dot] : [dot, svg("text", { x: spot.x + 9, y: spot.y + 4, class: "label" }, spot.node.name.length > 12 ? `${spot.node.name.slice(0, 11)}…` : spot.node.name)];
   });
   return { parts: [...labels, ...ways, ...dots], height: CURVE + 44 + bands * BAND };
@@ -107,72 +130,92 @@ function showPicture(s) {
 // ---- in words
 
 function words(s) {
-  const silent = s.members - s.answered, parts = [`${s.name}: ${s.heard} of ${s.answered} nodes that answered have received it`];
+  const silent = s.members - s.answered, parts = [`${s.name}: ${s.heard} of ${s.all} members have received it`];
   const doubt = s.all_ms !== null && s.all_ms <= s.moved_ms ? ` The times may be wrong by ${milliseconds(s.moved_ms)}.` : "";
   if (s.half_ms !== null) parts.push(`half after ${milliseconds(s.half_ms)}`);
   if (s.all_ms !== null) parts.push(`all after ${milliseconds(s.all_ms)}`);
   const proviso = s.nodes.some((node) => node.hops === null) ? " where the route is known" : "";
   if (s.hops > 0) parts.push(`over at most ${s.hops} ${s.hops === 1 ? "hop" : "hops"}${proviso}`);
-  return `${parts.join(", ")}.${doubt}${silent > 0 ? ` ${silent} of ${s.members} did not answer.` : ""}`;
+
+  const names = s.missing.map((m) => (m.status === "alive" ? m.name : `${m.name} (${m.status})`));
+  const missing = names.length === 0 ? "" : ` Missing: ${some(names, names.length, NAMED_MOST)}.${silent > 0 ? ` ${silent} did not answer.` : ""}`;
+  return `${parts.join(", ")}.${doubt}${missing}`;
 }
 
-function showSpread() {
-  const s = shown;
-  at("spread-detail").hidden = s === null;
+// The missing members come first.
+function showNodes(s) {
+  const rows = [...s.missing.map((m) => [m.name, "–", "–", "–", m.status === "alive" ? "missing" : `missing (${m.status})`]),
+    ...s.nodes.map((node) => [node.name, milliseconds(node.after_ms), String(node.hops ?? "?"), node.from ?? "–", WAYS[node.how] ?? node.how])];
+  const found = rows.filter(([name, , , from, how]) => isFound(`${s.name} ${name} ${from} ${how}`));
+  patch(at("spread-nodes"), found.slice(0, ROWS_MOST).map(([name, after, hops, from, how]) => make("tr", "", make("td", "name", link(name, { member: name })),
+    make("td", "number", after), make("td", "number", hops), make("td", "", from), make("td", "", how))));
+  noteNoMatch("spread-nodes-no-match", "member", found.length === 0);
+}
+
+function showAnswer(answer) {
   const room = at("spread-picture").clientWidth || width;
-  if (s === null || (drawn?.s === s && drawn.wanted === place.q && drawn.room === room)) return;
-  drawn = { s, wanted: place.q, room };
+  if (drawn.answer === answer && drawn.members === members && drawn.q === place.q && drawn.room === room) return;
+  drawn = { answer, members, q: place.q, room };
   width = room;
-  at("spread-word").textContent = words(s);
-  at("spread-word").className = `verdict ${s.heard === s.members ? "alive" : "suspect"}`;
+
+  const s = completed(answer);
+  patch(at("spread-word"), prose(words(s)));
+  at("spread-word").className = `verdict ${s.missing.length === 0 ? "alive" : "suspect"}`;
   at("spread-note").textContent = `${s.origin === null ? "The sender is unknown, so times count from the first node that received it" : `Sent by ${s.origin}`} at ${clock(s.began_ms)}. `
-    + `Each node reported how long ago it received the event, so clocks do not matter${s.moved_ms > 0 ? `. Some times were adjusted by up to ${milliseconds(s.moved_ms)} to fit the order.` : "."}`;
+    + `Each node reported how long ago it received the event, so clocks do not matter${s.moved_ms > 0 ? `. Some times were adjusted by up to ${milliseconds(s.moved_ms)} to fit the order.` : "."}`
+    + (s.missing.length > 0 ? " A member is missing until it confirms the event." : "");
   showPicture(s);
-  at("spread-nodes").replaceChildren(...s.nodes.filter((node) => isFound(node.name)).slice(0, 1000).map((node) => {
-    const button = make("button", "link", node.name);
-    button.type = "button";
-    button.addEventListener("click", () => choose(node.name));
-    return make("tr", "", make("td", "name", button), make("td", "number", milliseconds(node.after_ms)),
-      make("td", "number", node.hops === null ? "?" : String(node.hops)), make("td", "", node.from ?? "–"), make("td", "", WAYS[node.how] ?? node.how));
-  }));
+  showNodes(s);
+}
+
+export function showSpread(all) {
+  members = all;
+  if (place.view !== "spread") return;
+  showEvents();
+
+  const now = traced(), canJudge = members.length > 0 && (past.startedAt > 0 || !Number(chosen()?.seen));
+  const isShown = now.answer !== undefined && canJudge && !isForgotten(now);
+  patch(at("spread-warning"), prose(isForgotten(now)
+    ? `This agent has forgotten the event ${chosen().event} with Lamport time ${chosen().ltime}. It remembers only recent events, and none from before its start. Another agent may still trace it.`
+    : now.error ? `Cannot trace this event: ${now.error.message}.` : ""));
+  at("spread-detail").hidden = !isShown;
+  if (isShown) showAnswer(now.answer);
 }
 
 // ---- asking
 
-async function pick(event) {
-  tries = chosen && keyOf(chosen) === keyOf(event) ? tries : 0;
-  chosen = event;
-  showEvents();
-  if (isAsking) return;
+// Some hear late and some answers are lost, so the page asks again, ever more rarely. A member that returns is asked at once.
+function isDue() {
+  if (trace.key !== keyOf(chosen())) trace = { key: keyOf(chosen()), awaited: new Set(), pause: FIRST_PAUSE_MS };
+  if (!trace.answer || trace.error) return true;
+
+  const awaited = missingOf(trace.answer).filter((m) => m.status !== "failed").map((m) => m.name);
+  if (awaited.some((name) => !trace.awaited.has(name))) trace.pause = FIRST_PAUSE_MS;
+  trace.awaited = new Set(awaited);
+  return awaited.length > 0 && Date.now() >= trace.answeredAt + trace.pause;
+}
+
+async function ask() {
+  const own = trace, { event, ltime, digest } = chosen();
   isAsking = true;
-  tries++;
   at("spread-asking").hidden = false;
-  at("spread-warning").hidden = true;
   try {
-    const answer = await read(`/v1/spread/${encodeURIComponent(event.name)}?ltime=${event.ltime}`, 60000);
-    if (keyOf(chosen) === keyOf(event)) {
-      shown = answer;
-      showSpread();
-    }
+    const answer = await read(`/v1/spread/${encodeURIComponent(event)}?${new URLSearchParams({ ltime: ltime || 0, digest: digest || 0 })}`, 60000);
+    Object.assign(own, { answer, error: null, answeredAt: Date.now(), pause: own.pause * 2 });
   } catch (error) {
-    at("spread-warning").textContent = `Cannot trace this event: ${error.message}.`;
-    at("spread-warning").hidden = false;
-  } finally {
-    isAsking = false;
-    at("spread-asking").hidden = true;
+    own.error = error.status ? error : new Error("the agent does not answer");
   }
-  if (keyOf(chosen) !== keyOf(event)) await pick(chosen); // another was chosen meanwhile
+  isAsking = false;
+  at("spread-asking").hidden = true;
+
+  showSpread(members);
+  if (own.key !== keyOf(chosen()) && chosen() && isDue()) await ask(); // another was chosen meanwhile
 }
 
 export async function refreshSpread() {
   events = await read("/v1/spread/");
+  if (!newest || !events.some((event) => keyOf(addressOf(event)) === keyOf(newest))) newest = events[0] && addressOf(events[0]);
   loaded("spread");
-  const asked = place.event ? { name: place.event, ltime: Number(place.ltime) } : null;
-  if (asked && (chosen === null || keyOf(chosen) !== keyOf(asked))) [chosen, shown, tries] = [asked, null, 0];
-  showEvents();
-  showSpread();
-  if (events.length === 0) return;
-  const isThere = chosen !== null && events.some((event) => keyOf(event) === keyOf(chosen));
-  const isKnown = isThere && shown !== null && keyOf(shown) === keyOf(chosen) && (shown.heard === shown.members || tries >= TRIES);
-  if (!isKnown) pick(isThere ? chosen : events[0]); // some hear late, some answers are lost: asked again, but not for ever
+  showSpread(members);
+  if (chosen() && !isAsking && isDue()) ask();
 }

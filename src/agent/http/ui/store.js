@@ -3,7 +3,7 @@
 // The shared store as this node has it, and what it knows of the other holders: do our roots agree, what did repairs move.
 
 import { isFound } from "./address.js";
-import { age, at, bytes, clock, facts, link, loaded, make, patch, short, troubles } from "./draw.js";
+import { age, at, bytes, clock, facts, link, loaded, make, noteNoMatch, patch, short, troubles } from "./draw.js";
 
 const FRESH_S = 60;
 const BEHIND = /^(disk-|store-|partition|frozen|host-silent|process-gone|wrong-)/; // a replica in such trouble misses writes
@@ -57,7 +57,8 @@ export function showStore({ store, peers, failed_peers }) {
     spreading: `${store.mode}, fanout ${store.fanout}, every ${store.interval_ms} ms${store.eager_copies ? ", and eager copies at once" : ""}`,
     "clock": store.clock_astray ? "too far from the other members': writes are refused" : up === 0 ? "" : `${Math.abs(store.clock_ahead_ms)} ms ${store.clock_ahead_ms > 0 ? "behind" : "ahead of"} the other members`,
   });
-  const shown = withFailed(peers, failed_peers).filter((p) => isFound(p.name));
+  const all = withFailed(peers, failed_peers), shown = all.filter((p) => isFound(`${p.name} ${agreement(p, store)[1]}`));
+  noteNoMatch("peers-no-match", "replica", all.length > 0 && shown.length === 0);
   const order = ["suspect", "", "alive", "left"], rank = (p) => order.indexOf(agreement(p, store)[0]);
   at("agreement").classList.toggle("many", shown.length > 200);
   patch(at("agreement"), shown.map((p) => {
