@@ -16,9 +16,19 @@ static bool is_delete(const struct entry *entry)
     return !entry_is_live(entry) && entry_expires(entry) == 0 && !owned_is_key(entry_key(entry));
 }
 
-static void choose(struct store *store, uint64_t place, const struct entry *tombstone)
+/* Returns the time of the delete that the entry stands for, or 0. A shortened time to live has left a note (notes.h). */
+static uint64_t deleted_at(const struct store *store, uint64_t place, const struct entry *entry)
 {
-    purged_keys_keep_for_absent(&store->purged_keys, purged_keys_add_lasting(&store->purged_keys, place, tombstone->hlc, false));
+    if (entry_expires(entry) == 0 || owned_is_key(entry_key(entry))) {
+        return is_delete(entry) ? entry->hlc : 0;
+    }
+    uint64_t noted = purged_keys_find(&store->purged_keys, place);
+    return noted < entry->hlc ? noted : 0;
+}
+
+static void choose(struct store *store, uint64_t place, uint64_t hlc)
+{
+    purged_keys_keep_for_absent(&store->purged_keys, purged_keys_add_lasting(&store->purged_keys, place, hlc, false));
 }
 
 void absences_on_departure(struct absences *a, struct store *store, uint64_t from_hlc, uint64_t to_hlc)
@@ -32,13 +42,10 @@ void absences_on_departure(struct absences *a, struct store *store, uint64_t fro
 
 void absences_on_entry(struct absences *a, struct store *store, uint64_t place, const struct entry *entry)
 {
-    if (!is_delete(entry)) {
-        return;
-    }
-
-    a->deleted_hlc = entry->hlc > a->deleted_hlc ? entry->hlc : a->deleted_hlc;
-    if (entry->has_old_past) {
-        choose(store, place, entry);
+    uint64_t hlc = deleted_at(store, place, entry);
+    a->deleted_hlc = hlc > a->deleted_hlc ? hlc : a->deleted_hlc;
+    if (entry->has_old_past && is_delete(entry)) {
+        choose(store, place, hlc);
     }
 }
 
@@ -50,8 +57,9 @@ static void search(struct absences *a, struct store *store)
             a->searched.to_hlc = 0;
             return;
         }
-        if (item.entry->hlc >= a->searched.from_hlc && item.entry->hlc <= a->searched.to_hlc && is_delete(item.entry)) {
-            choose(store, item.place, item.entry);
+        uint64_t hlc = item.entry->hlc < a->searched.from_hlc ? 0 : deleted_at(store, item.place, item.entry);
+        if (hlc != 0 && hlc >= a->searched.from_hlc && hlc <= a->searched.to_hlc) {
+            choose(store, item.place, hlc);
         }
     }
 }
