@@ -199,6 +199,7 @@ static void nodes_without_a_dns_name_are_named_by_address(void **state)
 {
     (void)state;
     static const char *const names[] = {
+        "shop@host2", "10.0.0.3:7946", "east/web3", "a+b", "it's", "[a]", "*", "a\\b", "-a", "a-", "a.-b", "a-.b", ".a",
         "a b", "a..b", "a.", ".", "", "n\xc3\xa9", "0123456789012345678901234567890123456789012345678901234567890123"};
     instance_count = 1;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
@@ -210,6 +211,9 @@ static void nodes_without_a_dns_name_are_named_by_address(void **state)
     instances[0].node = "rack7.Node_1";
     ask("web.service.hearsay.", DNS_SRV);
     assert_name(got.records[0].target, "rack7.Node_1.node.hearsay.");
+    instances[0].node = "10.0.0.3-b";
+    ask("web.service.hearsay.", DNS_SRV);
+    assert_name(got.records[0].target, "10.0.0.3-b.node.hearsay.");
 }
 
 static void a_place_is_said_only_once(void **state)

@@ -51,16 +51,25 @@ static bool put_address(struct reply *reply, enum dns_section section, const str
     return put(reply, section, &record);
 }
 
+/* As in RFC 1123, but with underscores. Any other target makes Node.js reject a whole answer, and glibc does not resolve it. */
+static bool is_host_name(const char *label)
+{
+    for (;;) {
+        size_t size = strspn(label, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-");
+        if (size == 0 || label[0] == '-' || label[size - 1] == '-') {
+            return false;
+        }
+        if (label[size] != '.') {
+            return label[size] == '\0';
+        }
+        label += size + 1;
+    }
+}
+
 /* "NAME.node.hearsay."; false when the name of the node makes none. */
 static bool node_name(const struct responder *r, const char *node, struct dns_name *name)
 {
-    for (const char *at = node; *at != '\0'; at++) {
-        if (*at <= ' ' || *at > '~') {
-            return false;
-        }
-    }
-    return *node != '\0' && node[strlen(node) - 1] != '.' && dns_name_parse(name, node) && dns_name_add(name, bytes_of_string("node")) &&
-           dns_name_add_all(name, &r->domain);
+    return is_host_name(node) && dns_name_parse(name, node) && dns_name_add(name, bytes_of_string("node")) && dns_name_add_all(name, &r->domain);
 }
 
 /* "7f000001.addr.hearsay." */
