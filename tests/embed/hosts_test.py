@@ -125,16 +125,16 @@ class Hosts(ProgramTest):
 
     # ---- DNS ----
 
-    def serve_names(self, search_domain):
+    def serve_names(self, search_domain, *records, dots=5):
         """The server refuses all names outside shop.test."""
         configuration, target = self.work / "resolv.conf", os.path.realpath("/etc/resolv.conf")
-        configuration.write_text(f"nameserver 127.0.0.1\nsearch {search_domain}\noptions ndots:5\n")
+        configuration.write_text(f"nameserver 127.0.0.1\nsearch {search_domain}\noptions ndots:{dots}\n")
         shell(f"mount --bind {configuration} {target}")
         self.addCleanup(shell, f"umount {target}")
 
         self.spawn("dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-hosts", "--no-resolv", "--listen-address=127.0.0.1",
                    "--bind-interfaces", "--local=/shop.test/", "--host-record=seed.a.b.c.shop.test,127.0.0.1",
-                   "--srv-host=_gossip._tcp.web.shop.test,seed.a.b.c.shop.test,7951", stderr=subprocess.DEVNULL)
+                   "--srv-host=_gossip._tcp.web.shop.test,seed.a.b.c.shop.test,7951", *records, stderr=subprocess.DEVNULL)
         within("the name server listens", lambda: "0100007F:0035" in Path("/proc/net/udp").read_text())
 
     def test_a_short_srv_name_uses_the_search_list(self):
@@ -143,6 +143,16 @@ class Hosts(ProgramTest):
         node = self.start("a")
         self.assertEqual(node.join("srv:_gossip._tcp.web"), 1)
         self.assertRaisesRegex(hearsay.Error, 'cannot resolve "srv:_gossip._tcp.none": .', node.join, "srv:_gossip._tcp.none")
+
+    def test_a_short_srv_name_works_although_the_server_refuses_it_as_written(self):
+        self.serve_names("shop.test", dots=1)
+        self.start("seed", bind="127.0.0.1:7951")
+        self.assertEqual(self.start("a").join("srv:_gossip._tcp.web"), 1)
+
+    def test_an_srv_target_without_an_address_is_named(self):
+        target = "seed-0." + "a-long-name-of-a-service." * 5 + "shop.test"
+        self.serve_names("shop.test", f"--srv-host=_gossip._tcp.typo.shop.test,{target},7951")
+        self.assertRaisesRegex(hearsay.Error, f'its target "{target}" has no address: .', self.start("a").join, "srv:_gossip._tcp.typo.shop.test")
 
     def test_a_full_srv_name_does_not_depend_on_the_search_list(self):
         self.serve_names("office.test")

@@ -15,7 +15,7 @@
 struct names_found {
     struct hearsay_address *addresses;
     size_t count, capacity;
-    char error[200]; /* what went wrong last, or "" */
+    char error[340]; /* what went wrong last, or ""; it may quote a name of 253 bytes */
 };
 
 struct addrinfo;
