@@ -46,3 +46,30 @@ echo nonsense >"$work/none.tape"
 code=0
 "$program" sim replay "$work/none.tape" 2>"$work/none.log" || code=$?
 [ "$code" = 2 ] || fail "no tape: $code"
+
+refused() { # TAPE PATTERN
+    code=0
+    "$program" sim replay --store-secret "$secret" "$1" 2>"$work/refused.log" || code=$?
+    { [ "$code" = 2 ] && grep -q "$2" "$work/refused.log"; } || fail "$1, $2: $code, $(cat "$work/refused.log")"
+}
+for bytes in 0 5 12 13 14 20 $(seq 200 230); do # within the head, the options and their numbers
+    head -c "$bytes" "$work/one.tape" >"$work/cut.tape"
+    refused "$work/cut.tape" "is cut off at byte $bytes,"
+done
+mkfifo "$work/fifo"
+refused "$work/fifo" 'is a pipe'
+refused "$work" 'Is a directory'
+
+# A restart keeps the last tape, and only that one. A link still leads to the new tape.
+ln -s one.tape "$work/link.tape"
+for name in one link; do
+    cp "$work/one.tape" "$work/before.tape"
+    start one 1 --record "$work/$name.tape"
+    within 'one is up again' "$program" info --rpc-addr "$net.1:7373"
+    not "$program" agent --node one --bind "$net.1" --record "$work/$name.tape" >"$work/second.log" 2>&1 || fail 'a second agent starts'
+    kill -TERM "$pid"
+    wait "$pid"
+    cmp "$work/before.tape" "$work/one.tape.1" || fail "the last tape is lost with $name.tape"
+    "$program" sim replay "$work/one.tape" >"$work/new.log" 2>&1 || fail "the new tape: $(cat "$work/new.log")"
+done
+{ [ -L "$work/link.tape" ] && [ ! -e "$work/one.tape.2" ]; } || fail "the tapes: $(ls -l "$work")"

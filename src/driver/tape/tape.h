@@ -35,7 +35,7 @@ struct hearsay_cipher tape_cipher(struct hearsay_cipher *inner, void (*nonce)(vo
 
 struct tape;
 
-/* Truncates the file. NULL on failure, with errno set. */
+/* An earlier tape is renamed to PATH.1, and replaces the one before it. NULL on failure, with errno set. */
 struct tape *tape_open(const char *path);
 /* The errno of the last write to the file, or 0. tape may be NULL. */
 int tape_error(const struct tape *tape);
