@@ -4,12 +4,25 @@
  */
 #include "agent/log/notify.h"
 
+#include "driver/threads/thread.h"
+
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <time.h>
 #include <unistd.h>
+
+#define LOOK_EVERY_S 2
+#define MORE_TIME "EXTEND_TIMEOUT_USEC=90000000" /* as long as systemd's default for a whole start */
+
+static struct {
+    pthread_mutex_t lock;
+    clockid_t cpu; /* of the thread that starts the agent */
+    bool is_over;
+} start = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 void notify_send(const char *state)
 {
@@ -28,6 +41,40 @@ void notify_send(const char *state)
         socklen_t size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + strlen(path));
         (void)!sendto(fd, state, strlen(state), MSG_NOSIGNAL, (struct sockaddr *)&to, size);
     }
+}
+
+/* A thread that waits for a disk that hangs uses no CPU time at all. */
+static void *extend_start(void *unused)
+{
+    struct timespec before = {0}, now = {0};
+    for (bool is_over = false; !is_over; before = now) {
+        sleep(LOOK_EVERY_S);
+        (void)clock_gettime(start.cpu, &now);
+
+        pthread_mutex_lock(&start.lock);
+        is_over = start.is_over;
+        if (!is_over && (now.tv_sec != before.tv_sec || now.tv_nsec != before.tv_nsec)) {
+            notify_send(MORE_TIME);
+        }
+        pthread_mutex_unlock(&start.lock);
+    }
+    return unused;
+}
+
+void notify_starting(void)
+{
+    if (getenv("NOTIFY_SOCKET") != NULL && pthread_getcpuclockid(pthread_self(), &start.cpu) == 0) {
+        (void)thread_start(extend_start, NULL);
+    }
+}
+
+void notify_started(void)
+{
+    pthread_mutex_lock(&start.lock);
+    start.is_over = true;
+    pthread_mutex_unlock(&start.lock);
+
+    notify_send("READY=1");
 }
 
 uint64_t notify_watchdog_ms(void)
