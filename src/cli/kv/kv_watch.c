@@ -89,7 +89,7 @@ static int run(int count, char **arguments)
     }
     const struct field *request = FIELDS(field_bin("Prefix", prefix), after == NULL ? field_none() : field_uint("After", number));
     struct client *client = client_connect();
-    client->wait_ms = -1;
+    client_follow(client);
     return kv_ask_fields(client, "kv-watch", request) ? follow(client) : EXIT_FAILED;
 }
 

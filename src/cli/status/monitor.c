@@ -93,7 +93,7 @@ static int watch(struct client *client, uint64_t stream, uint64_t monitor)
 
 static int talk(struct client *client)
 {
-    client->wait_ms = -1;
+    client_follow(client);
     bool is_sent = client_send_fields(client, "stream", FIELDS(field_str("Type", "*"))) &&
                    client_send_fields(client, "monitor", FIELDS(field_str("LogLevel", level)));
     return is_sent ? watch(client, client->rpc.seq - 1, client->rpc.seq) : EXIT_FAILED;
