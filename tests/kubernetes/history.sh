@@ -102,6 +102,42 @@ part_history() {
     members=$members_before
 }
 
+# The last release's own chart and program are upgraded to these, and rolled back.
+from_previous() {
+    in_namespace previous-$major
+    volumes ReadWriteOnce $members
+    must helm install hearsay "$old_build/../packaging/kubernetes/chart" --set replicas=$members,image.tag=old
+    must kubectl rollout status --timeout 3m statefulset/hearsay
+    must at hearsay-0 kv put motd kept
+    watch_secret hearsay
+
+    spares helm upgrade hearsay "$chart" --set replicas=$members
+    is_whole
+    runs_program "$build"
+    must at hearsay-1 kv put later kept
+
+    spares helm rollback hearsay
+    is_whole
+    runs_program "$old_build"
+    says '^kept$' at hearsay-0 kv get later || fail 'the rollback lost a write'
+
+    must helm uninstall hearsay
+    within 'the pods end' has_pods hearsay 0
+    no_alarms 'problem (alone|not-joined)'
+}
+
+runs_program() { # BUILD
+    must at hearsay-0 version
+    "$1/hearsay" version | cmp -s - $work/out || fail "the pods do not run the program of $1"
+}
+
+part_previous() {
+    hearsay_image old "$old_build"
+    members_before=$members members=2
+    with_each_helm from_previous
+    members=$members_before
+}
+
 parent() { # ALIAS...
     rm -rf $work/shop
     mkdir -p $work/shop/charts

@@ -2,8 +2,10 @@
 # SPDX-License-Identifier: MIT
 #
 # Follows doc/kubernetes.md under a real kubelet: run.sh BUILD [--old BUILD] [PART...]. The chart is installed first, and all
-# parts run by default. --old names the build of the last release, as an absolute path; `upgrade` and `history` start from its program.
-# Parts: roll scale rotate cold settings crash sidecar cut second alertmanager jobs upgrade tls site sticky spread, and those of history.sh: history releases
+# parts run by default. --old names the build of the last release, as an absolute path; `upgrade` and `history` start from its program, and
+# `previous` also from the chart beside that folder.
+# Parts: roll writes slow scale rotate cold settings crash sidecar cut second alertmanager jobs upgrade tls site sticky spread, and those of history.sh:
+# previous history releases
 set -eu
 if [ "$1" != --on-node ]; then
     build=$(realpath "$1")
@@ -32,7 +34,7 @@ library() {
 hearsay_image() { # TAG BUILD
     module=src/agent/http/hearsay-http.so
     image "hearsay:$1" '"/usr/bin/hearsay"' "$2/hearsay=/usr/bin/hearsay" "$2/$module=/usr/bin/$module" \
-        "$(library libsqlite3.so.0)" "$(library libm.so.6)" /usr/bin/sh /usr/bin/mv
+        "$(library libsqlite3.so.0)" "$(library libm.so.6)" /usr/bin/sh /usr/bin/mv /usr/bin/sleep
 }
 
 has_value() { # POD
@@ -62,6 +64,67 @@ part_roll() {
 has_ready_endpoints() {
     must kubectl get endpointslices -l kubernetes.io/service-name=hearsay-client -o 'jsonpath={..conditions.ready}'
     [ "$(grep -o true $work/out | wc -l)" -eq $members ]
+}
+
+# Writes new keys through the Service until it is killed, and notes each answer. It repeats no write that is refused.
+start_writer() { # NAME [FLAG...]: of curl
+    name=$1
+    shift
+    curl -s --rate 50/s --max-time 30 --oauth2-bearer "$(secret token)" -X PUT --data value -w '%{stderr}%{http_code} %{url} %{errormsg}\n' "$@" \
+        "http://$service:7380/v1/kv/written/$name-[1-1000000]" >/dev/null 2>"$work/writes.$name" &
+    writers="$writers $!"
+    within "the writer $name begins" test -s "$work/writes.$name"
+}
+
+has_all_writes() { # POD
+    must at "$1" kv list written/
+    grep -o 'written/[^ ]*' $work/out | sort >$work/stored
+    ! cat $work/writes.* | grep -o 'written/[^ ]*' | sort | comm -23 - $work/stored | grep . >$work/out
+}
+
+# One client connects for each write, and the others keep their connections.
+part_writes() {
+    start_proxy
+    service=$(kubectl get service hearsay-client -o 'jsonpath={.spec.clusterIP}') writers=''
+    within 'the Service leads to all pods' proxy_knows_all_pods 7380
+    start_writer fresh -H 'Connection: close'
+    for number in 1 2 3; do
+        start_writer kept$number
+    done
+
+    must page roll
+    # shellcheck disable=SC2086 # a list
+    kill $writers $proxy
+    ! grep -v '^200 ' $work/writes.* >$work/out || fail 'the rollout refused writes'
+    within 'all writes are stored' has_all_writes hearsay-0
+    echo "kubernetes: the rollout refused none of $(cat $work/writes.* | wc -l) writes"
+    is_quiet $members
+}
+
+# The disk hangs for longer than the liveness probe would wait. The restricted standard forbids the hostPath.
+part_slow() {
+    mkdir -m 755 $work/disk
+    must cc -shared -fPIC -o $work/disk/slow_disk.so tests/lib/slow_disk.c
+    mkfifo -m 644 $work/disk/gate
+    sleep infinity 1<>$work/disk/gate &
+    gate=$!
+
+    in_namespace slow
+    volumes ReadWriteOnce 1
+    must helm install slow $chart --set replicas=1 \
+        --set-json "extraVolumes=[{\"name\": \"disk\", \"hostPath\": {\"path\": \"$work/disk\"}}]" \
+        --set-json 'extraVolumeMounts=[{"name": "disk", "mountPath": "/disk"}]' \
+        --set-json 'extraEnv=[{"name": "LD_PRELOAD", "value": "/disk/slow_disk.so"}, {"name": "SLOW_DISK", "value": "/disk/gate"}]'
+    within 'the agent begins' says 'Starting hearsay agent' kubectl logs slow-hearsay-0
+    ! try kubectl wait --timeout 100s --for condition=Ready pod/slow-hearsay-0 || fail 'the disk is not slow'
+
+    kill $gate
+    must kubectl rollout status --timeout 3m statefulset/slow-hearsay
+    ! says Killing kubectl get events || fail 'the kubelet has ended the agent'
+    must helm uninstall slow
+    within 'the pod ends' has_pods slow-hearsay 0
+    must kubectl config set-context --current --namespace gossip
+    no_alarms 'problem alone'
 }
 
 part_scale() {
@@ -402,7 +465,7 @@ part_spread() {
     must kubectl config set-context --current --namespace gossip
 }
 
-[ $# -gt 0 ] || set -- roll settings crash sidecar cut second scale rotate cold alertmanager jobs upgrade tls site sticky spread history releases
+[ $# -gt 0 ] || set -- roll writes slow settings crash sidecar cut second scale rotate cold alertmanager jobs upgrade tls site sticky spread previous history releases
 for part; do
     command -v "part_$part" >/dev/null || { echo "kubernetes: there is no part '$part'" && exit 2; }
 done
