@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * A disk whose speed the test controls, for LD_PRELOAD. Each pread waits for a byte from the FIFO that SLOW_DISK names. Once the FIFO has no
- * writer, the disk is fast.
+ * A disk whose speed the test controls, for LD_PRELOAD. Each pread waits for a byte from the FIFO that SLOW_DISK names. Once the FIFO has
+ * no writer, the disk is fast.
  */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE

@@ -13,9 +13,12 @@
 #include "agent/delivery/dispatch.h"
 #include "agent/process/late_answer.h"
 
+struct web;
+
 struct ending {
     struct agent *agent;
     struct dispatch *dispatch;
+    const struct web *web;
     uint64_t leave_limit_ms; /* the longest that a leave may take */
     uint64_t began_ms;       /* on the loop's clock */
     uint64_t traps_until_ms; /* the same */

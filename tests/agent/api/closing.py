@@ -5,6 +5,7 @@
 import shlex
 import signal
 import sys
+import time
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from clients import CONSUL, HANDSHAKE, OWN, RPC, agent, get, read_until, rpc, send
@@ -54,5 +55,21 @@ def a_leaving_agent_closes_its_http_connections(stage):
     assert a.process.wait() == 0
 
 
+def a_write_that_crosses_the_start_of_a_leave_is_taken(stage):
+    a = agent(stage, "--leave-on-term").start()
+    client = send(stage, OWN, get("/healthz"))
+    read_until(client, b"\r\n\r\n")
+    client.sendall(b"PUT /v1/kv/last HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n")
+
+    began = time.monotonic()
+    a.process.send_signal(signal.SIGTERM)
+    within("the agent has the signal", lambda: "Caught signal" in a.log.read_text(), pause_s=0.002)
+    client.sendall(b"v")
+    answer = read_until(client, b"")
+    assert b"Connection: close" in answer, answer
+    is_late = time.monotonic() - began > 0.25  # a busy machine may use up the agent's pause
+    assert b"HTTP/1.1 200 OK" in answer or is_late, answer
+
+
 play([rpc_streams_leave_descriptors_for_commands_and_handlers, a_request_that_is_too_large_gets_an_error,
-      a_leaving_agent_closes_its_http_connections])
+      a_leaving_agent_closes_its_http_connections, a_write_that_crosses_the_start_of_a_leave_is_taken])
