@@ -95,6 +95,7 @@ part_writes() {
     must page roll
     # shellcheck disable=SC2086 # a list
     kill $writers $proxy
+    sed -i '$d' $work/writes.* # the last line may be cut off
     ! grep -v '^200 ' $work/writes.* >$work/out || fail 'the rollout refused writes'
     within 'all writes are stored' has_all_writes hearsay-0
     echo "kubernetes: the rollout refused none of $(cat $work/writes.* | wc -l) writes"
