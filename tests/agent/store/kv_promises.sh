@@ -161,6 +161,26 @@ act "join" "$HEARSAY" join --rpc-addr "$net.11:7373" "$net.10"
 within "the lasting note deletes the key" answers 404 'no such key' /v1/kv/gone
 has kept 1 || fail "the other key stays"
 
+# ---- a stored sample in which the note of "gone" is kept for absent members, an hour later ----
+# Its bucket has 30 newer lasting notes. A small store keeps 16 ordinary ones there, so only that mark lets it reach a new host.
+mkdir "$work/d12" "$work/d14"
+cat "$(dirname "$0")/../samples/store-2-for-absent.db" >"$work/d12/store.db"
+cat "$(dirname "$0")/../samples/store-2-before-notes.db" >"$work/d14/store.db"
+AGENT="$faked FAKETIME=$(printf %+d $((1799146270 - $(date +%s)))) $HEARSAY agent"
+serves 12 --set store_entries_max=1000 --set forget_after_ms=20000
+a12=$pid
+has kept 1 || fail "the sample has its key"
+serves 14
+has gone old || fail "the older copy has the key"
+serves 13 --retry-join "$net.12" --set forget_after_ms=20000
+AGENT="$HEARSAY agent"
+within "a new host copies the sample" answers 200 true /readyz
+stop $a12
+act "join" "$HEARSAY" join --rpc-addr "$net.14:7373" "$net.13"
+at=14
+within "the note for absent members deletes the key" answers 404 'no such key' /v1/kv/gone
+has kept 1 || fail "the other key stays"
+
 # ---- starts on a full disk: the first one, after a crash, and without a free inode ----
 mkdir "$work/d4"
 mount -t tmpfs -o size=2m,nr_inodes=30 none "$work/d4" 2>/dev/null || exit 0
