@@ -2,8 +2,6 @@
 #
 # One headless Firefox with one tab, driven by its Marionette protocol. It resolves no names, so it reaches loopback only. A test uses it
 # like a Tab of browser.py, except for `call`, which takes Marionette's commands.
-#
-# Runs without: chromium
 import base64
 import json
 import os

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # Each view of the agent's page in Firefox, at a desk and on a phone: ui_firefox.py PROGRAM. HEARSAY_SHOTS=FOLDER keeps screenshots.
+# Runs without: chromium
 import sys
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
