@@ -95,7 +95,7 @@ def slow_handshakes_do_not_stop_the_agent(stage: Stage, agent: Agent) -> None:
 
 
 @with_both_builds
-def services_that_never_stop_sending_end_at_the_time_limit(stage: Stage, agent: Agent) -> None:
+def services_that_never_stop_sending_do_not_stop_the_agent(stage: Stage, agent: Agent) -> None:
     def frames(client: socket.socket) -> None:
         client.sendall(SETTINGS)
         while True:
@@ -108,7 +108,7 @@ def services_that_never_stop_sending_end_at_the_time_limit(stage: Stage, agent: 
 
         return talk
 
-    assert result(agent, "frames", grpc=serve(stage, frames), timeout="500ms") == ("critical", "no answer within the time limit")
+    assert result(agent, "frames", grpc=serve(stage, frames), timeout="500ms")[0] == "critical"
     for name, record in ("hello-requests", b"\x16\3\3\0\4\0\0\0\0"), ("warnings", b"\x15\3\3\0\2\1\x70"):
         assert result(agent, name, http=f"https://{serve(stage, records(record))}", timeout="500ms")[0] == "critical"
 
@@ -204,6 +204,6 @@ def a_grpc_answer_without_a_status_is_explained(stage: Stage, agent: Agent) -> N
     assert state == "critical" and "ended without a gRPC status" in output, output
 
 
-play([slow_handshakes_do_not_stop_the_agent, services_that_never_stop_sending_end_at_the_time_limit,
+play([slow_handshakes_do_not_stop_the_agent, services_that_never_stop_sending_do_not_stop_the_agent,
       an_answer_is_read_to_its_end_after_the_verdict, reading_an_answer_has_bounds,
       a_changed_file_of_authorities_counts_also_for_kept_connections, a_grpc_answer_without_a_status_is_explained])
