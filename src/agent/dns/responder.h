@@ -30,14 +30,14 @@
     X(udp, "questions by UDP")                                                                                                             \
     X(tcp, "questions by TCP")                                                                                                             \
     X(answered, "answers with records")                                                                                                    \
-    X(empty, "answers without: the name exists, but has nothing of that type, or nothing healthy")                                         \
+    X(empty, "empty answers: the name exists, but has no record of that type, or no healthy instance")                                     \
     X(servfail, "unknown names while the agent may lack members or entries")                                                                       \
     X(nxdomain, "names that do not exist")                                                                                                 \
     X(refused, "questions about other zones, or for a transfer of ours")                                                                   \
     X(garbled, "questions that could not be read")                                                                                         \
-    X(unsupported, "other than questions, and later versions of EDNS")                                                                     \
+    X(unsupported, "requests that are not queries, or that use a later version of EDNS")                                                   \
     X(truncated, "answers larger than the client takes by UDP")                                                                            \
-    X(unproven, "answers larger than a question by UDP without a valid cookie, sent empty")                                                \
+    X(unproven, "UDP answers sent empty, because they were larger than a question that had no valid cookie")                               \
     X(dropped, "packets that deserve no answer: too short, or answers themselves")
 
 struct responder_counters {

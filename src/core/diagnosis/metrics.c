@@ -111,7 +111,7 @@ size_t metrics_print(const struct hearsay_node *node, const struct hearsay_probl
     put_metric(p, "leaving", "1 while this node leaves", s.is_leaving);
     put_numbers(p, "clock", "Lamport clocks", (const char *[]){"{of=\"members\"}", "{of=\"events\"}", "{of=\"queries\"}", NULL},
                 (uint64_t[]){s.member_time, s.event_time, s.query_time});
-    put_numbers(p, "queue", "rumours waiting to be told",
+    put_numbers(p, "queue", "messages in the gossip queue",
                 (const char *[]){"{of=\"members\"}", "{of=\"intents\"}", "{of=\"events\"}", "{of=\"queries\"}", NULL},
                 (uint64_t[]){s.member_queue, s.intent_queue, s.event_queue, s.query_queue});
     /* Prometheus wants seconds, and its linter takes _us_ for microseconds. */
