@@ -195,6 +195,7 @@ const struct command command_keys = {
             "  rotate   installs KEY (a new one if none is given), uses it, removes all others; it stops as soon as a member\n"
             "           does not confirm, and removes nothing while a member is failed. While a device behind hubs is failed,\n"
             "           it stops before it uses KEY, unless --keep-old or --ignore-failed is given\n\n"
+            "  A failed member is not asked, and misses the change.\n\n"
             "  A key is base64, or @FILE. Members keep a changed key over a restart if they were started with --keyring-file\n"
             "  or --data-dir; the command warns of those that do not.\n\n"
             "    hearsay keygen > new.key; hearsay keys rotate @new.key\n",

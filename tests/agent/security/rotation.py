@@ -5,6 +5,7 @@
 import base64
 import json
 import os
+import re
 import shutil
 import signal
 import sys
@@ -13,6 +14,7 @@ from pathlib import Path
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from stage import Agent, Stage, play_side_by_side, within
 
+PAGE = Path(sys.path[0]).parents[2] / "doc/reference/security.md"
 SAMPLE = Path(sys.path[0]).parent / "samples/keyring.replaced"
 A, B, C, D = (base64.b64encode(letter * 32).decode() for letter in (b"a", b"b", b"c", b"d"))
 
@@ -108,7 +110,6 @@ def a_full_list_drops_its_oldest_key(stage: Stage) -> None:
 
 
 def a_new_key_file_heals_a_split_cluster(stage: Stage) -> None:
-    """Rival rotations of older commands have left each member with another key."""
     hosts = [Host(stage, 1), Host(stage, 2)]
     for host, key in zip(hosts, (B, C)):
         host.run("keys rotate", key)
@@ -176,7 +177,31 @@ def a_device_that_has_the_new_key_may_miss_the_switch(stage: Stage) -> None:
     assert hub.keyring() == device.keyring() == [B]
 
 
-play_side_by_side([a_rotation_waits_for_a_failed_device, the_old_key_rescues_a_device_after_a_forced_rotation,
+def three_stages_suit_devices_that_are_never_online_together(stage: Stage) -> None:
+    stages = re.findall(r"^\d\. `hearsay (keys \w+) @(new|old)\.key`$", PAGE.read_text(), re.MULTILINE)
+    assert len(stages) == 3, stages
+
+    hub, first = hub_and_device(stage)
+    switch_off(hub, first)
+    second = Host(stage, 3, "--profile", "local", "--advertise", "none", "--retry-join", hub.ip, "--retry-interval", "1s")
+    await_contact(hub, second)
+
+    online, offline = second, first
+    for command, key in stages:
+        hub.run(command, B if key == "new" else A)
+        switch_off(hub, online)
+        online, offline = offline.start(), online
+        await_contact(hub, online)
+        hub.run(command, B if key == "new" else A)
+    assert hub.keyring() == first.keyring() == second.keyring() == [B]
+
+    offline.start()  # its key file still has the old key
+    within("all have the new key", lambda: f"{B} [3/3]" in " ".join(hub.call("keys list").stdout.split()))
+    assert A not in hub.run("keys list")
+
+
+play_side_by_side([three_stages_suit_devices_that_are_never_online_together,
+                   a_rotation_waits_for_a_failed_device, the_old_key_rescues_a_device_after_a_forced_rotation,
                    a_device_that_has_the_new_key_may_miss_the_switch, only_a_newer_file_brings_a_replaced_key_back,
                    an_outdated_file_does_not_change_the_primary_key, an_old_file_moves_a_host_to_another_cluster_and_back,
                    a_key_in_an_argument_is_never_outdated, the_stored_sample_opens, a_full_list_drops_its_oldest_key,
