@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: MIT
 #
 # Runs the simulator, and writes its figures into doc/tuning.md: the output of the first command, and the rows of each measured table.
-# The table of profiles is in doc/reference/simulator.md.
 # sizing.py PROGRAM
 import json
 import re
@@ -14,7 +13,6 @@ from statistics import mean, median
 from typing import Any
 
 PAGE = Path(__file__).parent.parent / "doc/tuning.md"
-PROFILES_PAGE = PAGE.parent / "reference/simulator.md"
 NODES, RATES = (3, 20, 100, 1000), (0, 1, 10, 100)
 USES = {"lan": "almost everything (default)", "wan": "links on which every byte counts, or to match Serf agents that use it",
         "local": "tests on one machine: a TCP exchange gets only 1 s"}
@@ -45,9 +43,9 @@ def size_row(nodes: int) -> list[str]:
     return [f"{nodes:,}", *traffic]
 
 
-def rest_row(what: str, **config: Any) -> list[str]:
+def with_idle_row(page: str, setup: str, **config: Any) -> str:
     report = cluster("--warm --nodes 100 --duration 136", {"faults": []}, config)
-    return [what, sent(report), sent(report, "bytes")]
+    return replace(page, rf"\n\| {setup} \| 100 \| the simulator \| (.*) \|", f"{sent(report)} | {sent(report, 'bytes')}")
 
 
 def profile_row(profile: str, scenario: dict[str, Any]) -> list[str]:
@@ -104,14 +102,13 @@ def main() -> None:
     page = PAGE.read_text()
     page = replace(page, r"```text\n([^`]*)", hearsay(find(page, r"hearsay (sim advise .*)")[1]).split("\n\n")[0] + "\n")
     page = with_table(page, "nodes", [size_row(nodes) for nodes in NODES])
-    page = with_table(page, "configuration", [rest_row("with encryption", encrypt_key=KEY), rest_row("with the store", store=True)])
+    page = with_idle_row(page, "encryption", encrypt_key=KEY)
+    page = with_idle_row(page, "the store", store=True)
     page = with_table(page, "cluster size", detection_rows())
     page = with_table(page, "with these settings", faster_rows())
-    PAGE.write_text(page)
 
-    page = PROFILES_PAGE.read_text()
     scenario = json.loads(find(page, r"echo '([^']*)' >outage.json")[1])
-    PROFILES_PAGE.write_text(with_table(page, "profile", [profile_row(profile, scenario) for profile in USES]))
+    PAGE.write_text(with_table(page, "profile", [profile_row(profile, scenario) for profile in USES]))
 
 
 main()
