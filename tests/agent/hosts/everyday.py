@@ -79,6 +79,6 @@ def consuls_api_deletes_a_prefix(stage: Stage) -> None:
     assert re.findall(r"^app\S*", agent.run("kv list"), re.MULTILINE) == ["apple"]
 
 
-enter("ip link add a type veth peer name b && ip address add fd00::1/64 dev a", needs_root=False)
+enter("ip link add v0 type veth peer name v1 && ip address add fd00::1/64 dev v0", needs_root=False)
 play([a_renamed_host_marks_its_former_name_as_left, a_host_returns_at_a_new_address, the_default_address_works_with_ipv6_alone,
       only_the_service_commands_change_the_keys_of_services, consuls_api_deletes_a_prefix])
