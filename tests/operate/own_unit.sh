@@ -7,6 +7,10 @@ hosts_alone "$0" "$@"
 commands=$(awk '/^<!-- test: unit -->$/ { is_here = 1; getline; next } /^```$/ { is_here = 0 } is_here' "$1/doc/install.md")
 [ -n "$commands" ] || fail 'doc/install.md has no unit'
 
+# In a container, systemd may be unable to kill a control group, so the hosts below cannot show that these lines are needed.
+grep -E '^[A-Za-z]*Kill[A-Za-z]*=|KILL_MODE=' "$1/packaging/hearsay.service.in" | grep -vxF "$commands" >"$work/out" &&
+    fail 'the unit lacks these lines of the packaged one'
+
 shows() { # PATTERN
     on 1 hearsay members | grep -Eq "$1"
 }
