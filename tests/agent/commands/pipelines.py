@@ -1,7 +1,7 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# Commands that follow a stream end when their reader has gone, although they have nothing more to print. readers.py PROGRAM [TEST…]
+# Commands that follow a stream end when their reader has gone, although they have nothing more to print. pipelines.py PROGRAM [TEST…]
 import os
 import signal
 import socket
