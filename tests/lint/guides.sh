@@ -84,5 +84,5 @@ within 'consul.md: its agent is ready' have_met
 act 'consul.md: its agent leaves' hearsay leave --rpc-addr "$net.4"
 wait $! || fail 'consul.md: its agent has failed'
 
-room=$(grep -o 'may have [0-9]* bytes' "$root/doc/events.md") || fail 'events.md does not say how large an event may be'
+room=$(grep -o 'may have [0-9]* bytes' "$root/doc/reference/handlers.md") || fail 'the reference does not say how large an event may be'
 hearsay event large "$(printf %0600d 0)" 2>&1 | grep -qF "$room" || fail "the error of a large event does not say: $room"
