@@ -215,6 +215,24 @@ STORY(an_only_seed_whose_own_name_means_loopback_founds_a_cluster)
     expect_ready_within(c, seconds(2), n1 | n2);
 }
 
+/* The hosts are strangers to each other, so n1 learns of no address that it has not asked, as with forwarded addresses. */
+STORY(addresses_that_were_not_asked_do_not_count_as_silent)
+{
+    struct hearsay_target targets[20];
+    start_apart_with(c, 1, with_disk);
+    start_apart(c, 20);
+    for (unsigned i = 0; i < 20; i++) {
+        targets[i] = (struct hearsay_target){.address = address_of(c, n(2 + i))};
+    }
+
+    struct hearsay_resolved_seed seed = {.targets = targets, .target_count = 20};
+    hearsay_set_join_interval(host_of(c, n1)->node, 600000);
+    expect(c, hearsay_add_seeds(AT(n1), HEARSAY_SEEDS_REPEATED, 1, true, false, &seed.ticket) == HEARSAY_OK, "it takes the seed");
+    hearsay_seed_resolved(AT(n1), &seed);
+    host_drain(host_of(c, n1));
+    expect_ready_within(c, seconds(5), n1);
+}
+
 STORY(stores_that_have_served_do_not_wait_even_if_they_are_empty)
 {
     start_apart_with(c, 5, with_disk);
