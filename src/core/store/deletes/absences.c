@@ -40,11 +40,16 @@ void absences_on_departure(struct absences *a, struct store *store, uint64_t fro
     a->next.to_hlc = to_hlc;
 }
 
+bool absences_is_chosen(const struct entry *entry)
+{
+    return entry->has_old_past && is_delete(entry);
+}
+
 void absences_on_entry(struct absences *a, struct store *store, uint64_t place, const struct entry *entry)
 {
     uint64_t hlc = deleted_at(store, place, entry);
     a->deleted_hlc = hlc > a->deleted_hlc ? hlc : a->deleted_hlc;
-    if (entry->has_old_past && is_delete(entry)) {
+    if (absences_is_chosen(entry)) {
         choose(store, place, hlc);
     }
 }
