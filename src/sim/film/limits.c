@@ -33,7 +33,8 @@ static bool allows_size(const struct scenario *scenario, char *error, size_t siz
 
 static bool is_offered(const char *option)
 {
-    static const char *const offered[] = {"store", "store_mode", "store_fanout", "store_interval_ms", "store_eager", "eager", "rings"};
+    static const char *const offered[] = {"store",       "store_mode", "store_fanout", "store_interval_ms",
+                                          "store_eager", "eager",      "rings",        "surveys"};
     for (size_t i = 0; i < sizeof offered / sizeof offered[0]; i++) {
         if (strcmp(offered[i], option) == 0) {
             return true;

@@ -144,6 +144,7 @@ def the_text_agrees_with_the_tree_after_a_quick_split(stage, url):
         for summary, label in moments:
             pair_moved = re.search(r"moved (\d) of .* with (\d+) bytes", summary)
             assert not pair_moved or re.search(f"{pair_moved[1]} keys? moved, with {pair_moved[2]} bytes", label), (summary, label)
+        assert page.look("player.story.keys.every(({since, by, writer}) => since.every((t, node) => node === writer || by[node].arrives === t))")
         assert "compared their Merkle trees" in str(moments) and "Gossip is still" not in str(moments), moments
         assert "roots are equal again" in moments[-1][0] and re.search("roots are equal again|the same root hash", moments[-1][1]), moments
 
@@ -264,7 +265,7 @@ STEPS = [both_keys_go_through_the_tree, a_hasty_healing_waits_for_the_tree_or_sh
          tabs_history_and_reloads_keep_the_work, keys_reach_the_packets, a_phone_shows_what_a_tap_changes]
 
 
-def at(address_of):
+def steps_at(address_of):
     """The steps as tests of the page whose address this function gives for a stage."""
     return [functools.wraps(step)(lambda stage, step=step: step(stage, address_of(stage))) for step in STEPS]
 
@@ -291,4 +292,4 @@ def a_reload_keeps_the_run_of_the_command_line(stage):
 
 if __name__ == "__main__":
     need("chromium")
-    play([*at(lambda stage: Server(stage).url), a_reload_keeps_the_run_of_the_command_line])
+    play([*steps_at(lambda stage: Server(stage).url), a_reload_keeps_the_run_of_the_command_line])

@@ -15,9 +15,11 @@ export function findKeys(run) {
     keys.get(key).since[node] = t;
   }
 
-  for (const packet of run.packets.filter((p) => !p.isLost).sort((a, b) => a.arrives - b.arrives)) {
-    for (const key of packet.messages.flatMap((m) => m.is === 'entry' && keys.get(m.key) || [])) {
-      if (packet.to !== key.writer && key.since[packet.to] < Infinity) key.by[packet.to] ??= packet;
+  // An earlier copy may have been ignored, since its sender counted as failed. TCP may deliver a packet long after it was first lost.
+  for (const packet of run.packets) {
+    for (const {since, by} of packet.messages.flatMap((m) => m.is === 'entry' && keys.get(m.key) || [])) {
+      const t = since[packet.to];
+      if (packet.t < t && t < Infinity && by[packet.to]?.arrives !== t) by[packet.to] = packet;
     }
   }
   return [...keys.values()].map((key) => ({...key, everywhereAt: Math.max(...key.since)}));

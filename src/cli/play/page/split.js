@@ -15,7 +15,8 @@ const OLD_KEYS = {at: 1, fault: 'write', for: 10, rate: 100, bytes: 20}; // writ
 
 // A write enters the tree once gossip has had time to spread it. With these options, gossip is over and the key is in the tree after
 // RIPE_AFTER seconds. With the agent's defaults, gossip would go on for 15 s, and often cross a healed split before any comparison.
-const OPTIONS = {store: 1, store_mode: 1, store_interval_ms: 250, store_eager: 0};
+// With surveys, nodes may take a quick split for blocked UDP, and then send each packet a second time over TCP.
+const OPTIONS = {store: 1, store_mode: 1, store_interval_ms: 250, store_eager: 0, surveys: 0};
 const RIPE_AFTER = 3.2;
 
 const isAcross = (a, b) => (a < NODES / 2) !== (b < NODES / 2);
