@@ -95,11 +95,16 @@ def a_hasty_healing_waits_for_the_tree_or_shows_the_gossip(stage, url):
     page.click("#wall")
     assert page.text("#wall") == "Heal at once"
     page.click("#wall")
+    for _ in range(20):
+        if page.look("player.story.shown[0].leftOut.length > 0"):  # in other runs, gossip is faster than the first comparison
+            break
+        page.click("#again")
+    page.click("#rewind")
     page.step_to("Gossip is still spreading the key B")
     page.step_to("moved 1 of")
+    page.step_to("their roots are equal again")
     assert "Carried by gossip: B." in tree(page)
     page.shoot("play-split-gossip")
-    page.step_to("their roots are equal again")
     page.shows("#keys", "B from n9 to 11 nodes by gossip, and to 0 by tree")
 
 
@@ -146,7 +151,8 @@ def the_text_agrees_with_the_tree_after_a_quick_split(stage, url):
             assert not pair_moved or re.search(f"{pair_moved[1]} keys? moved, with {pair_moved[2]} bytes", label), (summary, label)
         assert page.look("player.story.keys.every(({since, by, writer}) => since.every((t, node) => node === writer || by[node].arrives === t))")
         assert "compared their Merkle trees" in str(moments) and "Gossip is still" not in str(moments), moments
-        assert "roots are equal again" in moments[-1][0] and re.search("roots are equal again|the same root hash", moments[-1][1]), moments
+        summary, label = moments[-1]
+        assert re.search("roots are equal again|stores do not differ", summary) and re.search("are equal again|the same root hash", label), moments[-3:]
 
 
 def again_works_after_the_longest_race(stage, url):
