@@ -17,6 +17,8 @@ from hearsay import EventType, native
 from hearsay.native import library
 from test_hearsay import PATIENCE, until
 
+NET = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"
+
 
 class NodeTest(unittest.TestCase):
     def start(self, name: str, **options: Any) -> hearsay.Node:
@@ -51,9 +53,18 @@ class Start(NodeTest):
         self.assertEqual(default_bind("", "none"), "127.0.0.1")
 
     def test_a_node_without_a_key_leaves_loopback_only_if_it_is_told_to(self) -> None:
-        for advertise in "none", "192.0.2.1":
-            self.assertRaisesRegex(hearsay.Error, "needs a key; pass keys, or bind=", hearsay.Node, "a", advertise=advertise)
+        self.assertRaisesRegex(hearsay.Error, "give it a key, or set bind", hearsay.Node, "a", advertise="192.0.2.1")
+        self.assertRaisesRegex(hearsay.Error, "needs the cluster's key", hearsay.Node, "a", advertise="none")
         self.assertEqual(self.start("a", advertise="192.0.2.1:7946").address, "192.0.2.1:7946")
+
+    def test_the_library_decides_whether_advertise_stands_for_loopback(self) -> None:
+        for advertise in "", ":7999", "0.0.0.0", "127.0.0.0/8":  # they would all take the port of 127.0.0.1, which tests must leave free
+            with mock.patch("hearsay.node.create_settings", side_effect=InterruptedError) as create:
+                self.assertRaises(InterruptedError, hearsay.Node, "a", advertise=advertise)
+            self.assertNotIn("bind", create.call_args.args[0])
+
+        with hearsay.Node("a", advertise=f"{NET}.1") as one, hearsay.Node("b", advertise=f"{NET}.2") as other:
+            self.assertEqual(other.join(one.address), 1)
 
 
 class End(NodeTest):
