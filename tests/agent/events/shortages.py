@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Iterator
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
-from stage import Agent, Stage, call, play_side_by_side, skip, throughout, within
+from stage import PATIENCE_S, Agent, Stage, call, play_side_by_side, skip, throughout, within
 
 USER = 20_000 + os.getpid() % 20_000  # the limit counts all processes of a user
 AS_USER = ["setpriv", f"--reuid={USER}", f"--regid={USER}", "--clear-groups"]
@@ -148,6 +148,16 @@ def a_query_waits_until_its_timeout(stage: Stage) -> None:
     assert lines("got") == ["long"]
 
 
+def a_batch_waits_for_its_handler(stage: Stage) -> None:
+    a = Cramped(stage, "query:deploy=cat >>got")
+    with a.limit("nproc", 1):
+        command = stage.spawn("batch", [sys.argv[1], "query", "--rpc-addr", f"{a.peer.ip}:7373", "--batch", "1", "--node", "a", "deploy", "v2"])
+        a.await_blocked()
+        throughout(5, "it outwaits its first question", lambda: command.poll() is None, pause_s=1)
+
+    assert command.wait(PATIENCE_S) == 0 and lines("got") == ["v2"], lines("batch.log")
+
+
 def the_wait_is_quiet_and_survives_a_restart(stage: Stage) -> None:
     a = Cramped(stage, "user=cat >>got")
     a.prlimit("--nproc=1:")
@@ -165,4 +175,4 @@ sys.argv[:2] = map(os.path.abspath, sys.argv[:2])
 play_side_by_side([
     events_outwait_a_lack_of_processes, events_outwait_a_lack_of_descriptors, an_event_waits_if_only_the_shell_around_its_script_starts,
     a_script_that_has_begun_never_runs_again, a_watch_gets_its_change_later, a_hook_that_cannot_start_neither_rejects_nor_accepts,
-    a_query_waits_until_its_timeout, the_wait_is_quiet_and_survives_a_restart])
+    a_query_waits_until_its_timeout, a_batch_waits_for_its_handler, the_wait_is_quiet_and_survives_a_restart])

@@ -117,7 +117,7 @@ def each_rpc_request_is_refused_unless_it_only_looks(stage):
     others = [*(rpc("stream", Type=kind) for kind in ("*", "user", "member-join,query", "events-missed", "item")),
               rpc("stream", Type="member-join", After=[]),
               *(rpc("document", Name=name) for name in ("log", "settings", "timeline", "status,log")),
-              *(rpc("query", Name=name) for name in ("deploy", "hearsay-why\0", "hearsay-document", "_serf_list-keys"))]
+              *(rpc("query", Name=name) for name in ("deploy", "hearsay-why\0", "hearsay-document", "hearsay-batch", "_serf_list-keys"))]
     for request in looks + others:
         assert (DENIED in ask_rpc(stage, OTHER, request)) == (request in others), request
 
@@ -160,7 +160,7 @@ def commands_show_health_or_name_the_remedy(stage):
 
     shared = "event x", "query x", f"join {IP}", "monitor", "force-leave b", "leave", "reachability"
     ours = ("kv get a", "kv put a b", "kv import lines", "kv watch a", "kv backup backup", "tags --set a=b", "send lines", "spread", "top --once",
-            "debug", "reload", "maint", "service register db --port 1")
+            "debug", "reload", "maint", "service register db --port 1", "query --batch 1 x")
     for line in *(f"./hearsay {words}" for words in (*shared, *ours)), *(f"serf {words}" for words in (*shared, "tags -set a=b")):
         said = refusal(OTHER, line)
         assert all(word in said for word in (f"user {OTHER}", "sudo", "token", "trusted_users")), (line, said)
