@@ -75,8 +75,9 @@ unsigned survivors_list(const struct handlers *h, struct text *items);
 /* May the handler start a script? Not while a survivor runs, until the time limit of scripts has passed since the agent's start. */
 bool survivors_claim(struct handler *r);
 void survivors_drop_claim(struct handler *r);
-/* Writes the command that runs the handler's script for e, and sets the descriptors that it must inherit. */
-void survivors_wrap(struct handler *r, const struct errand *e, struct text *command, int *lock, int *claim, int *notes);
+/* Writes the command that runs the handler's script for e, and sets the descriptors that it must inherit. Returns whether the
+ * command marks its fork (script.h). */
+bool survivors_wrap(struct handler *r, const struct errand *e, struct text *command, int *lock, int *claim, int *notes);
 /* That command could not be started. */
 void survivors_unwrap(struct handler *r, const struct errand *e);
 /* The agent has seen the handler's script for this item end. */

@@ -8,6 +8,7 @@ import shutil
 import sys
 from contextlib import contextmanager
 from pathlib import Path
+from subprocess import Popen
 from typing import Iterator
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
@@ -64,6 +65,10 @@ def count_tasks() -> int:
     return len(call(["ps", "-L", "-u", str(USER), "-o", "lwp="]).stdout.split())
 
 
+def begin_batch(stage: Stage, a: Cramped) -> Popen:
+    return stage.spawn("batch", [sys.argv[1], "query", "--rpc-addr", f"{a.peer.ip}:7373", "--batch", "1", "--node", "a", "deploy", "v2"])
+
+
 def events_run_once_and_in_order(stage: Stage, resource: str, most: int) -> None:
     a = Cramped(stage, "user=cat >>got")
     with a.limit(resource, most):
@@ -98,6 +103,24 @@ def an_event_waits_if_only_the_shell_around_its_script_starts(stage: Stage) -> N
     a.send(2)
     within("the last has run", lambda: "2" in lines("got"))
     assert lines("got") == ["0", "1", "2"]
+
+
+def a_hook_and_a_batch_wait_if_only_their_shell_starts(stage: Stage) -> None:
+    a = Cramped(stage, "judge=grep -q content", "query:deploy=tee -a deployed", "user=cat >>got")
+    Path("file").write_text("content\n")
+    a.send(0)
+    within("the first event has started the keeper and the threads", lambda: lines("got"))
+    within("only the keeper is left", lambda: len(call(["ps", "-u", str(USER), "-o", "pid="]).stdout.split()) == 2)
+
+    with a.limit("nproc", count_tasks() + 2):
+        a.peer.run("event", "--large", "tx", "file")
+        a.await_blocked()
+        batch = begin_batch(stage, a)
+        within("the query has come", lambda: "query: deploy" in a.log.read_text())
+        throughout(2, "it waits", lambda: batch.poll() is None, pause_s=1)
+
+    assert batch.wait(PATIENCE_S) == 0 and lines("deployed") == ["v2"], lines("batch.log")
+    within("the event has passed", lambda: lines("got") == ["0", "content"])
 
 
 def a_script_that_has_begun_never_runs_again(stage: Stage) -> None:
@@ -151,7 +174,7 @@ def a_query_waits_until_its_timeout(stage: Stage) -> None:
 def a_batch_waits_for_its_handler(stage: Stage) -> None:
     a = Cramped(stage, "query:deploy=cat >>got")
     with a.limit("nproc", 1):
-        command = stage.spawn("batch", [sys.argv[1], "query", "--rpc-addr", f"{a.peer.ip}:7373", "--batch", "1", "--node", "a", "deploy", "v2"])
+        command = begin_batch(stage, a)
         a.await_blocked()
         throughout(5, "it outwaits its first question", lambda: command.poll() is None, pause_s=1)
 
@@ -174,5 +197,6 @@ def the_wait_is_quiet_and_survives_a_restart(stage: Stage) -> None:
 sys.argv[:2] = map(os.path.abspath, sys.argv[:2])
 play_side_by_side([
     events_outwait_a_lack_of_processes, events_outwait_a_lack_of_descriptors, an_event_waits_if_only_the_shell_around_its_script_starts,
+    a_hook_and_a_batch_wait_if_only_their_shell_starts,
     a_script_that_has_begun_never_runs_again, a_watch_gets_its_change_later, a_hook_that_cannot_start_neither_rejects_nor_accepts,
     a_query_waits_until_its_timeout, a_batch_waits_for_its_handler, the_wait_is_quiet_and_survives_a_restart])
