@@ -96,7 +96,7 @@ static void returned_keys_are_counted_and_named_with_their_sender(void **state)
 
     const struct hearsay_problem *problem = first_after(600);
     assert_string_equal(problem->kind->id, "old-keys-returned");
-    assert_non_null(strstr(problem->text, ": 2, such as old?key from n2."));
+    assert_non_null(strstr(problem->text, ": 2, the last from n2."));
 }
 
 static void a_flood_of_strangers_is_bounded_and_hides_nothing(void **state)
