@@ -572,6 +572,11 @@ static void a_purge_line_goes_to_the_disk_at_once(void **state)
     assert_int_equal(hearsay_delete(h->node, h->now, bytes_of("k", 1), 1, NULL), HEARSAY_OK);
     drain(h);
     assert_int_equal(h->batches, 2);
+    for (unsigned s = 0; s < 12; s++) { /* the disk learns that the store has served */
+        wait(h, SECOND);
+    }
+    assert_int_equal(h->empty, 1);
+    h->empty = 0;
     struct hearsay_store_stats stats = {.purge_hlc = 0};
     h->is_disk_full = true; /* a disk that says no is asked again, but not all the time */
     for (unsigned s = 0; s < 400; s++) {
@@ -604,6 +609,7 @@ static void a_purge_line_needs_no_marker_to_reach_the_disk(void **state)
     for (unsigned s = 0; s < 700; s++) { /* a lone node first waits for absent members */
         wait(h, SECOND);
     }
+    h->empty = 0; /* the disk has learned that the store has served */
     assert_int_equal(hearsay_put(h->node, h->now, bytes_of("k", 1), bytes_of("v", 1), 1000, 1, NULL), HEARSAY_OK);
     drain(h);
 

@@ -40,16 +40,17 @@ void absences_on_departure(struct absences *a, struct store *store, uint64_t fro
     a->next.to_hlc = to_hlc;
 }
 
-bool absences_is_chosen(const struct entry *entry)
+bool absences_will_choose(const struct store *store, uint64_t place, const struct entry *entry)
 {
-    return entry->has_old_past && is_delete(entry);
+    const struct entry *present = is_delete(entry) ? store_find(store, place, entry_key(entry)) : NULL;
+    return present != NULL && present->hlc < entry->hlc && store_predates_absence(store, present);
 }
 
 void absences_on_entry(struct absences *a, struct store *store, uint64_t place, const struct entry *entry)
 {
     uint64_t hlc = deleted_at(store, place, entry);
     a->deleted_hlc = hlc > a->deleted_hlc ? hlc : a->deleted_hlc;
-    if (absences_is_chosen(entry)) {
+    if (entry->has_old_past && is_delete(entry)) {
         choose(store, place, hlc);
     }
 }

@@ -29,8 +29,8 @@ struct absences {
 
 /* A disk has gone out of reach by to_hlc, and may lack the tombstones from from_hlc on. */
 void absences_on_departure(struct absences *a, struct store *store, uint64_t from_hlc, uint64_t to_hlc);
-/* Is this a tombstone of the first two cases? */
-bool absences_is_chosen(const struct entry *entry);
+/* Is this a tombstone of the first two cases, once the store takes it? */
+bool absences_will_choose(const struct store *store, uint64_t place, const struct entry *entry);
 /* The store has just taken this entry. */
 void absences_on_entry(struct absences *a, struct store *store, uint64_t place, const struct entry *entry);
 /* Keys up to floor_hlc are old from now on. It also takes one step of the search. */
