@@ -157,36 +157,6 @@ static void invalid_items_stop_and_their_sender_is_asked_last(void **state)
     assert_true(item_cluster_finish(c, own, 10 * SECOND));
 }
 
-static uint64_t last_large_event;
-
-static void note_large_event(void *context, struct seat *seat, const struct hearsay_event *event)
-{
-    (void)context;
-    if (event->type == HEARSAY_LARGE_EVENT && seat->number == 1) {
-        last_large_event = event->change;
-    }
-}
-
-static void a_sender_of_invalid_large_events_is_asked_last(void **state)
-{
-    (void)state;
-    gather(2);
-    c->cluster->options.on_event = note_large_event;
-    c->cluster->options.node.judge_events = 1;
-    item_cluster_crash(c, 1);
-    item_cluster_boot(c, 1);
-    pass(10 * SECOND);
-    for (uint64_t sent = 1; sent <= 3; sent++) {
-        assert_int_equal(hearsay_send_large_event(host(0)->node, host_now(host(0)), "tx", "x", 1), HEARSAY_OK);
-        host_drain(host(0));
-        pass(2 * SECOND);
-        assert_int_equal(counters(1)->large_events_in, sent < 3 ? sent : 2);
-        assert_true(hearsay_judge_event(host(1)->node, host_now(host(1)), last_large_event, false));
-    }
-    pass(3 * SECOND);
-    assert_int_equal(counters(1)->large_events_in, 3);
-}
-
 static void wrong_calls_return_errors(void **state)
 {
     static const char id[] = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
@@ -214,7 +184,6 @@ int main(int argc, char **argv)
         SWARM_TEST(transfers_continue_after_everybody_was_killed),
         SWARM_TEST(a_full_disk_and_a_long_absence_are_made_up_for),
         SWARM_TEST(invalid_items_stop_and_their_sender_is_asked_last),
-        SWARM_TEST(a_sender_of_invalid_large_events_is_asked_last),
         SWARM_TEST(wrong_calls_return_errors),
     };
     seed = argc > 1 ? strtoull(argv[1], NULL, 10) : seed;

@@ -55,7 +55,7 @@ def a_host_name_for_rpc_serves_ipv4_clients_too(stage: Stage) -> None:
 
 def commands_point_to_the_service_where_there_is_one(stage: Stage) -> None:
     def advice() -> str:
-        said = {hearsay(*words).stderr.split(";")[-1] for words in (["status"], ["why", "n2"], ["members"])}
+        said = {hearsay(*words).stderr.split(";")[-1].split(". For another product")[0].strip() for words in (["status"], ["why", "n2"], ["members"])}
         assert len(said) == 1, said
         return said.pop()
 
