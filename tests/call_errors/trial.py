@@ -22,6 +22,11 @@ BUSY_SHARE = 0.12  # of a core; a loop that spins takes all that it gets, even o
 FAULT_PATIENCE_S = 2
 
 
+def is_of_network(fault: Fault) -> bool:
+    """EAGAIN of getaddrinfo stands for a name server that does not answer."""
+    return fault.error in NETWORK_ERRORS or (fault.site.kind, fault.error) == ('getaddrinfo', errno.EAGAIN)
+
+
 class Run:
     def __init__(self, hosts: list[Host], label: str, fault: Fault | None) -> None:
         self.peer, self.patient = hosts[:2]
@@ -74,7 +79,7 @@ class Run:
         self.findings += [finding for finding, is_so in owed.items() if not self.await_while_running(is_so, deadline - time.monotonic())]
 
     def check_reports(self) -> None:
-        may_blame_services = self.fault and self.fault.error in NETWORK_ERRORS
+        may_blame_services = self.fault and is_of_network(self.fault)
         for report in self.workload.reports():
             if report['event'] == 'member-failed':
                 self.findings.append('its peer calls it failed')

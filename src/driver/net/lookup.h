@@ -14,7 +14,7 @@ struct lookup_answer {
     const struct hearsay_address *addresses;
     size_t count;
     const char *error; /* NULL if count > 0 */
-    bool is_shortage;  /* nobody was asked, because this host has no thread left */
+    bool is_shortage;  /* nobody was asked, because this host has no thread, memory or descriptor left */
 };
 
 struct lookup;

@@ -15,7 +15,8 @@
 struct names_found {
     struct hearsay_address *addresses;
     size_t count, capacity;
-    char error[340]; /* what went wrong last, or ""; it may quote a name of 253 bytes */
+    bool is_shortage; /* this host lacked the memory, descriptors or thread to ask */
+    char error[340];  /* what went wrong last, or ""; it may quote a name of 253 bytes */
 };
 
 struct addrinfo;
