@@ -352,7 +352,7 @@ def a_returning_sender_replays_no_event(lab):
         assert worker.recorded("events") == ["deploy-1", "deploy-2", "hello"], worker.recorded("events")
 
 
-def a_queued_event_runs_after_a_year(lab):
+def a_queued_event_is_missed_after_a_year(lab):
     world, gate, jobs = World(lab), lab.work / "gate", lab.work / "n1.jobs"
     host = world.host("n1", 1, "--event-handler", f"user=echo $SERF_USER_EVENT >>{jobs}; until [ -e {gate} ]; do sleep 0.2; done")
     lab.callback(gate.touch)
@@ -366,7 +366,9 @@ def a_queued_event_runs_after_a_year(lab):
     assert host.recorded("jobs") == ["running"]
 
     host.switch_on()
-    expect("the jobs", lambda: host.recorded("jobs"), ["running", "queued"])
+    within("it reports the queued event", lambda: host.logged("events were missed: numbers 2 to 2"))
+    host.run("event", "next")
+    expect("the jobs", lambda: host.recorded("jobs"), ["running", "next"])
 
 
 def a_leave_during_a_rejoin_arrives_or_says_that_it_did_not(lab):
@@ -386,5 +388,5 @@ def a_leave_during_a_rejoin_arrives_or_says_that_it_did_not(lab):
 
 
 play([a_year, force_leave_ends_an_outage_after_the_reap, a_seed_that_has_left_is_not_missed, a_lost_host_refuses_a_foreign_cluster_at_its_seed,
-      an_eviction_outlasts_a_suspension, a_returning_sender_replays_no_event, a_queued_event_runs_after_a_year,
+      an_eviction_outlasts_a_suspension, a_returning_sender_replays_no_event, a_queued_event_is_missed_after_a_year,
       a_leave_during_a_rejoin_arrives_or_says_that_it_did_not, a_host_that_wakes_without_its_seed_is_unready_until_force_leave])
