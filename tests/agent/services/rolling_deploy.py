@@ -15,7 +15,7 @@ from pathlib import Path
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 import firewall
 import own_host
-from stage import DIRECT, NET, PATIENCE_S, Agent, Stage, play, within
+from stage import DIRECT, NET, PATIENCE_S, Agent, Stage, call, play, within
 
 EXAMPLE = Path(__file__).resolve().parents[3] / "examples/haproxy"
 SERVER_FLAGS, BALANCER_FLAGS, _ = re.findall(r"^hearsay agent (.*)", (EXAMPLE / "README.md").read_text().replace("\\\n", ""), re.MULTILINE)
@@ -50,7 +50,11 @@ def start_agent(stage: Stage, number: int, flags: str, *more: str) -> Agent:
     config = stage.work / f"web{number}.json"
     config.write_text(localize((EXAMPLE / "web.json").read_text()).replace("500ms", "20s"))  # the machine may be busy
     flags = localize(flags).replace("web.json", str(config)).replace("/var/lib/hearsay", f"{stage.work}/data{number}")
-    return Agent(stage, f"n{number}", number, *flags.split(), *more).start()
+
+    key = stage.work / "cluster.key"
+    if not key.exists():
+        key.write_text(call([sys.argv[1], "keygen"]).stdout)
+    return Agent(stage, f"n{number}", number, *flags.replace(key.name, str(key)).split(), *more).start()
 
 
 class Server:
