@@ -41,7 +41,7 @@ class Agent:
 
 def compare(what: str, agents: list[Agent], count: int, rounds: int, most: float | None) -> None:
     times = [[agent.ms_until_handled(count) for agent in agents] for _ in range(rounds)]
-    ours, theirs = map(statistics.median, zip(*times))
+    ours, theirs = (float(statistics.median(column)) for column in zip(*times))
     row(what, "ms", ours, "BESIDE" if BESIDE else "no disk", theirs, most=most)
 
 
