@@ -121,6 +121,8 @@
       "without `buddy`, a suspect that has missed the rumour hears of it only with the final probe") \
     X(SUSPECT_NOT_PROBED, DEADLINES, UNNOTICED("it has all changes, and a suspect still counts as a member"), \
       "a suspect that has missed the rumour refutes it only when it is next probed") \
+    X(SILENT_ACCUSER, DEADLINES, CONDITION("Gossip reaches the member"), \
+      "a survivor that takes a suspicion from a peer's list never confirms it to the others") \
     X(STORE_RUN, DEADLINES, UNNOTICED("other runs check the same detector"), \
       "runs without a store try the mass failure at less cost") \
     X(SYNC_THROUGH_HUBS, IDLE_AGAIN, CONDITION("The cluster is at rest"), \
