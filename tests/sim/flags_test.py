@@ -52,7 +52,7 @@ def a_search_stops_at_its_first_failure(stage: Stage) -> None:
     """No cluster agrees within a second of every fault."""
 
     def search(flags: str) -> list[Any]:
-        words = f"search --seeds 1..3 --nodes 4..5 --duration 120 --bound 1 --threads 1 --format json {flags}"
+        words = f"search --seeds 2..4 --nodes 4..5 --duration 120 --bound 1 --threads 1 --format json {flags}"
         return [json.loads(line) for line in sim(words, code=1).splitlines()]
 
     stopped = search("--first-failure")
