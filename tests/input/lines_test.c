@@ -63,10 +63,8 @@ static void lines_are_the_same_however_they_were_saved(struct rng *rng)
     static const struct {
         const char *name, *mark;
         char encoding;
-    } ways[] = {{"UTF-8", "", '8'},
-                {"UTF-8 with a mark", "\xef\xbb\xbf", '8'},
-                {"UTF-16LE", "\xff\xfe", 'l'},
-                {"UTF-16BE", "\xfe\xff", 'b'}};
+    } ways[] = {
+        {"UTF-8", "", '8'}, {"UTF-8 with a mark", "\xef\xbb\xbf", '8'}, {"UTF-16LE", "\xff\xfe", 'l'}, {"UTF-16BE", "\xfe\xff", 'b'}};
     static const char *const ends[] = {"\n", "\r\n", "\r"};
     size_t way = rng_below(rng, sizeof ways / sizeof ways[0]);
     const char *end = PICK(rng, ends);
