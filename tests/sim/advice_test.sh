@@ -43,7 +43,7 @@ check() {
     ! grep -q 'numbers\|"store_mode":[0-9]' "$work/agent.json" || fail "$need: people get plain keys and words: $(cat "$work/agent.json")"
     released=$(sed 's/"store_mode.*/"numbers":{&}/; s/"push"/1/; s/"pull"/2/; s/"push-pull"/3/; s/eager":true/eager":1/; s/false/0/' "$work/agent.json")
     grep -qF "\"config\":$released" "$work/advice" || fail "$need: text and JSON differ"
-    "$program" migrate-check "$work/agent.json" >"$work/check" || fail "an agent refuses the configuration: $(cat "$work/check")"
+    "$program" validate "$work/agent.json" >"$work/check" 2>&1 || fail "an agent refuses the configuration: $(cat "$work/check")"
     echo "{\"sites\": [{\"name\": \"a\", \"nodes\": $size}, {\"name\": \"b\"}], \"between\": [{\"latency\": $5e-3}],
         \"faults\": [{\"fault\": \"write\", \"at\": 2, \"rate\": $3, \"bytes\": $(($4 - 4))}]}" >"$work/scenario.json"
     "$program" sim cluster --nodes "$1" --warm --duration 45 --scenario "$work/scenario.json" --config-file "$work/agent.json" --format json >"$work/run"
