@@ -1,68 +1,15 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# Handlers and hooks wait while their scripts cannot start. The agent runs as a user of its own, whose real limits the test lowers.
+# Handlers and hooks wait while their scripts cannot start.
 import json
-import os
-import shutil
 import sys
-from contextlib import contextmanager
 from pathlib import Path
 from subprocess import Popen
-from typing import Iterator
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
-from stage import PATIENCE_S, Agent, Stage, call, play_side_by_side, skip, throughout, within
-
-USER = 20_000 + os.getpid() % 20_000  # the limit counts all processes of a user
-AS_USER = ["setpriv", f"--reuid={USER}", f"--regid={USER}", "--clear-groups"]
-
-
-class Cramped(Agent):
-    """It comes with a peer, which sends the work and asks for the status."""
-
-    def __init__(self, stage: Stage, *handlers: str) -> None:
-        if call([*AS_USER, "true"]).returncode != 0:
-            skip("may not become another user")
-        os.chdir(stage.work)
-        stage.work.chmod(0o777)
-        shutil.copy(sys.argv[1], "hearsay")
-        shutil.copy(Path(sys.argv[1]).parent / "src/agent/http/hearsay-http.so", ".")
-        Path("as-user").write_text(f'#!/bin/sh\nexec {" ".join(AS_USER)} ./hearsay "$@"\n')
-        Path("as-user").chmod(0o755)
-
-        self.peer = Agent(stage, "peer", 2, "--items-dir", "sent").start()
-        super().__init__(stage, "a", 1, "--join", self.peer.ip, "--data-dir", "data", "--items-dir", "items",
-                         "--coalesce-period", "0", *(word for handler in handlers for word in ("--event-handler", handler)))
-        self.start("./as-user")
-        within("they meet", lambda: self.peer.run("members").count("alive") == 2)
-
-    def prlimit(self, *words: str) -> str:
-        done = call([*AS_USER, "prlimit", "--pid", str(self.process.pid), *words])
-        assert done.returncode == 0, done.stderr
-        return done.stdout.strip()
-
-    @contextmanager
-    def limit(self, resource: str, most: int) -> Iterator[None]:
-        before = self.prlimit(f"--{resource}", "--output=SOFT", "--noheadings")
-        self.prlimit(f"--{resource}={most}:")
-        yield
-        self.prlimit(f"--{resource}={before}:")
-
-    def await_blocked(self) -> None:
-        within("the wait is a problem", lambda: "problem handlers-blocked" in self.log.read_text())
-
-    def send(self, *payloads: object) -> None:
-        for payload in payloads:
-            self.peer.run("event", "--coalesce=false", "deploy", str(payload))
-
-
-def lines(name: str) -> list[str]:
-    return Path(name).read_text().splitlines() if Path(name).exists() else []
-
-
-def count_tasks() -> int:
-    return len(call(["ps", "-L", "-u", str(USER), "-o", "lwp="]).stdout.split())
+from cramped import Cramped, lines
+from stage import PATIENCE_S, Stage, play_side_by_side, throughout, within
 
 
 def begin_batch(stage: Stage, a: Cramped) -> Popen:
@@ -93,11 +40,7 @@ def events_outwait_a_lack_of_descriptors(stage: Stage) -> None:
 
 def an_event_waits_if_only_the_shell_around_its_script_starts(stage: Stage) -> None:
     a = Cramped(stage, "user=read -r number; echo $number >>got")
-    a.send(0)
-    within("the first event has started the keeper and the threads", lambda: lines("got"))
-    within("only the keeper is left", lambda: len(call(["ps", "-u", str(USER), "-o", "pid="]).stdout.split()) == 2)
-
-    with a.limit("nproc", count_tasks() + 2):  # for the standby reader and that shell
+    with a.room_for_one_shell():
         a.send(1)
         a.await_blocked()
     a.send(2)
@@ -108,11 +51,7 @@ def an_event_waits_if_only_the_shell_around_its_script_starts(stage: Stage) -> N
 def a_hook_and_a_batch_wait_if_only_their_shell_starts(stage: Stage) -> None:
     a = Cramped(stage, "judge=grep -q content", "query:deploy=tee -a deployed", "user=cat >>got")
     Path("file").write_text("content\n")
-    a.send(0)
-    within("the first event has started the keeper and the threads", lambda: lines("got"))
-    within("only the keeper is left", lambda: len(call(["ps", "-u", str(USER), "-o", "pid="]).stdout.split()) == 2)
-
-    with a.limit("nproc", count_tasks() + 2):
+    with a.room_for_one_shell():
         a.peer.run("event", "--large", "tx", "file")
         a.await_blocked()
         batch = begin_batch(stage, a)
@@ -194,7 +133,6 @@ def the_wait_is_quiet_and_survives_a_restart(stage: Stage) -> None:
     within("the next agent runs them", lambda: lines("got") == ["1", "2"])
 
 
-sys.argv[:2] = map(os.path.abspath, sys.argv[:2])
 play_side_by_side([
     events_outwait_a_lack_of_processes, events_outwait_a_lack_of_descriptors, an_event_waits_if_only_the_shell_around_its_script_starts,
     a_hook_and_a_batch_wait_if_only_their_shell_starts,
