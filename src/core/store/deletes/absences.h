@@ -7,8 +7,8 @@
  * 2. Its key had not changed for `forget_after_ms`, so an old snapshot may have it.
  * 3. A member may have missed the delete before we noticed its departure.
  *
- * A restart counts as a departure, because people stop an agent briefly to copy its disk. So does a store that begins to lack entries, as
- * on a full disk. A wrong choice costs a note, and never a key.
+ * A restart counts as a departure, because people stop an agent briefly to copy its disk. So does a store that begins to lack entries, or
+ * whose disk is full or hangs. A wrong choice costs a note, and never a key.
  *
  * The note is made at the delete, because a tombstone can wait for days, and a restart forgets what its key's past was.
  */

@@ -33,6 +33,8 @@ bool purge_must_say(const struct replica *s, uint64_t peer);
 void purge_on_absence(struct replica *s, uint64_t peer);
 /* The member has failed, left or restarted, so a copy of its disk may come back (absences.h). */
 void purge_on_departure(struct replica *s, const struct turn *turn, uint64_t peer);
+/* A member's disk is full or hangs, so it has missed deletes. */
+void purge_on_stuck_disk(struct replica *s, const struct turn *turn);
 /* May this entry of a peer be taken? No, counted: a note shows that it was deleted, or it is a tombstone that we have purged. */
 bool purge_may_take(struct replica *s, struct turn *turn, uint64_t peer, uint64_t line, uint64_t place, const struct hearsay_entry *entry);
 /* The replica's timer. Continues the purge, then does what else is due. */
