@@ -144,7 +144,12 @@ static int spawn(pid_t *pid, const struct child_order *order, const posix_spawn_
     posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
 
     char *arguments[] = {"/bin/sh", "-c", (char *)order->command, NULL};
+    errno = 0;
     int error = posix_spawn(pid, arguments[0], actions, &attributes, arguments, order->variables != NULL ? order->variables : environ);
+    if (error == EPERM && errno != 0) { /* older versions of glibc return EPERM for any failed clone, which would hide a shortage */
+        error = errno;
+    }
+
     posix_spawnattr_destroy(&attributes);
     return error;
 }
