@@ -122,7 +122,9 @@ void lists_set_tag(struct taglist *tags, const char *key, const char *value)
     if (is_there) {
         free_tag(&tags->at[i]);
     } else {
-        tags->at = must(realloc(tags->at, (tags->count + 1) * sizeof *tags->at));
+        if ((tags->count & (tags->count - 1)) == 0) { /* as for words */
+            tags->at = must(realloc(tags->at, (2 * tags->count + 1) * sizeof *tags->at));
+        }
         memmove(tags->at + i + 1, tags->at + i, (tags->count - i) * sizeof *tags->at);
         tags->count++;
     }
