@@ -3,6 +3,7 @@
 #
 # Handlers and hooks wait while their scripts cannot start.
 import json
+import os
 import sys
 from pathlib import Path
 from subprocess import Popen
@@ -121,6 +122,7 @@ def a_batch_waits_for_its_handler(stage: Stage) -> None:
 
 
 def the_wait_is_quiet_and_survives_a_restart(stage: Stage) -> None:
+    os.environ["LSAN_OPTIONS"] = "detect_leaks=0"  # that check needs a process at the exit
     a = Cramped(stage, "user=cat >>got")
     a.prlimit("--nproc=1:")
     a.send(1, 2)
