@@ -78,8 +78,9 @@ def it_accepts_the_folder_of_the_package(stage: Stage) -> None:
 
 
 def secrets_that_the_user_cannot_read_count_as_given(stage: Stage) -> None:
-    if os.geteuid() != 0:
-        skip("needs root to run a command as another user")
+    as_nobody = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
+    if os.geteuid() != 0 or call([*as_nobody, "true"]).returncode != 0:
+        skip("may not run a command as another user")
     stage.work.chmod(0o755)
     program, folder = shutil.copy(PROGRAM, stage.work), stage.work / "etc"
     folder.mkdir()
@@ -87,7 +88,7 @@ def secrets_that_the_user_cannot_read_count_as_given(stage: Stage) -> None:
     for name in "cluster.key", "rpc.token", "store.secret", "http.token", "http-read.token", "http.key":
         write_secret(folder / name)
 
-    done = call([program, "validate", folder], user=65534, group=65534, extra_groups=[])
+    done = call([*as_nobody, program, "validate", folder])
     assert (done.returncode, done.stderr) == (0, ""), done
 
 
