@@ -13,9 +13,9 @@ version_in() { # FOLDER
 }
 
 install_from() { # N FOLDER
-    rm -f "$work/over$1/root/root"/*.deb
-    cp "$2"/hearsay_*.deb "$2"/hearsay-http_*.deb "$work/over$1/root/root/"
-    act "n$1 installs the packages of $2" on "$1" sh -c 'apt-get install -y --allow-downgrades /root/hearsay_*.deb /root/hearsay-http_*.deb'
+    rm -f "$work/over$1/root/srv"/*.deb
+    cp "$2"/hearsay_*.deb "$2"/hearsay-http_*.deb "$work/over$1/root/srv/"
+    act "n$1 installs the packages of $2" on "$1" sh -c 'apt-get install -y --allow-downgrades /srv/hearsay_*.deb /srv/hearsay-http_*.deb'
 }
 
 found_cluster() { # KEY
@@ -29,7 +29,7 @@ found_cluster() { # KEY
 END
     done
     # As some editors save it.
-    on 3 sh -c 'iconv -t UTF-16 /etc/hearsay/join.json >/root/join.json && cp /root/join.json /etc/hearsay/'
+    on 3 sh -c 'iconv -t UTF-16 /etc/hearsay/join.json >/srv/join.json && cp /srv/join.json /etc/hearsay/'
     for n in 1 2 3; do
         act "n$n starts" on $n systemctl start hearsay
     done
