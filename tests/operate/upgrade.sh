@@ -28,7 +28,8 @@ found_cluster() { # KEY
  "numbers": {"restart_grace_ms": 30000, "suspicion_mult": 12}}
 END
     done
-    # As some editors save it.
+    # As some editors save it. Until 0.13.0, an empty key meant none.
+    [ -n "$1" ] || on 3 sed -i 's/^{/{"encrypt_key": "", /' /etc/hearsay/join.json
     on 3 sh -c 'iconv -t UTF-16 /etc/hearsay/join.json >/srv/join.json && cp /srv/join.json /etc/hearsay/'
     for n in 1 2 3; do
         act "n$n starts" on $n systemctl start hearsay
