@@ -57,8 +57,9 @@ static void standings_and_notes_are_these_bytes(void **state)
     (void)state;
     static const uint8_t vector[] = {
         72, 0x11, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff,
-        17, 29, 51, 2, 0, 0, 0, 0, 0, 0, 0, 4, 0x80, 1, 0, 0, 0, 0, 0, 0, 0, 5, 6, 0, 0, 0, 0, 0, 0, 0, 7,
+        17, 29, 19, 2, 0, 0, 0, 0, 0, 0, 0, 4, 0x80, 1, 0, 0, 0, 0, 0, 0, 0, 5, 6, 0, 0, 0, 0, 0, 0, 0, 7,
         24, 8, 0, 0, 0, 0, 0, 0, 0, 11,
+        25, 8, 0, 0, 0, 0, 0, 0, 0, 12,
         18, 20, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 3,
         19, 24, 0, 0, 0, 1, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 9,
         20, 0,
@@ -69,7 +70,7 @@ static void standings_and_notes_are_these_bytes(void **state)
     assert_true(store_message_decode(bytes_of(vector, sizeof vector), &m, NULL));
     assert_true(m.has_standing && m.standing.is_question && m.standing.since_ms == 4 && m.standing.keys == 128 && m.standing.notes == 6);
     assert_int_equal(m.standing.awaited_seeds, 11);
-    assert_true(m.standing.is_disk_stuck);
+    assert_int_equal(m.standing.stuck_write, 12);
     assert_true(m.has_wanted_notes && m.wanted_notes.after_hlc == 2 && m.is_in_memory);
     assert_true(m.has_notes && m.notes.first == 1 && m.notes.last == 2 && reader_left(&m.notes.notes) == 16);
     store_message_put_head(&w, &m.head);
