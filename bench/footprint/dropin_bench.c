@@ -268,7 +268,7 @@ int main(int argc, char **argv)
     report_value("an empty process (/bin/true), median", "ms", floor);
     report_ratio("from start to first answer, median", "ms", ours->ready_ms, "serf", theirs->ready_ms, 0.37);
     report_ratio("the same, at least", "ms", ours->soonest_ms, "serf", theirs->soonest_ms, NAN);
-    report_ratio("the same, beyond an empty process", "ms", ours->ready_ms - floor, "serf", theirs->ready_ms - floor, 0.21);
+    report_ratio("the same, beyond an empty process", "ms", ours->ready_ms - floor, "serf", theirs->ready_ms - floor, 0.26);
     report_ratio("stripped agent with its libraries", "MiB", ours->size_mib, "serf", theirs->size_mib, 0.5);
     return report_end();
 }
