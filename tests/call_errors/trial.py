@@ -157,7 +157,7 @@ class Run:
 
         new = [finding for finding, name in names.items() if not name]
         if new:
-            raise Failure('; '.join(new[:4]))
+            raise Failure('; '.join(new[:3] + new[3:][-1:]))  # the last one may say that the agent has ended
         return {f'known limitation: {name}' for name in names.values()}
 
 
