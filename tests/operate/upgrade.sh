@@ -13,8 +13,10 @@ version_in() { # FOLDER
 }
 
 install_from() { # N FOLDER
-    rm -f "$work/over$1/root/srv"/*.deb
-    cp "$2"/hearsay_*.deb "$2"/hearsay-http_*.deb "$work/over$1/root/srv/"
+    on "$1" sh -c 'rm -f /srv/*.deb'
+    for package in "$2"/hearsay_*.deb "$2"/hearsay-http_*.deb; do
+        on "$1" tee "/srv/${package##*/}" <"$package" >/dev/null
+    done
     act "n$1 installs the packages of $2" on "$1" sh -c 'apt-get install -y --allow-downgrades /srv/hearsay_*.deb /srv/hearsay-http_*.deb'
 }
 
