@@ -119,9 +119,13 @@ class Hosts(ProgramTest):
         self.assertRaisesRegex(hearsay.Error, advice, self.start("a", bind=None).join, "10.99.0.9")
 
         with self.assertLogs("hearsay") as logs:
-            self.start("b", bind="127.0.0.2", seeds="10.99.0.9")
+            node = self.start("b", bind="127.0.0.2", seeds="10.99.0.9")
             within("it warns", lambda: logs.output)
         self.assertRegex(logs.output[0], advice)
+
+        # A program in C may see only the problems and the events.
+        problems = within("it has a problem", node.problems)
+        self.assertRegex(problems[0].text, "unreachable from loopback.* key .* bind")
 
     # ---- DNS ----
 

@@ -4,6 +4,7 @@
  */
 #include "core/streams/streams.h"
 
+#include "core/base/loopback.h"
 #include "core/streams/answers.h"
 #include "core/streams/cluster_check.h"
 #include "core/streams/conversations.h"
@@ -34,7 +35,16 @@ void streams_deinit(struct streams *s, const struct hearsay_allocator *memory)
     join_forget_all(s, memory);
 }
 
-static const char *close_text(enum hearsay_close how, const struct conversation *c)
+static const char *unreachable_text(const struct streams *s, const struct conversation *c)
+{
+    const struct members *m = &s->membership->members;
+    if (loopback_contains(members_address(m, m->self)) && !loopback_contains(&c->address)) {
+        return "the address is unreachable from loopback, where a node stays unless it has a key or another bind address";
+    }
+    return "the address is unreachable: there is no route to it, its host is down, or a firewall rejects it";
+}
+
+static const char *close_text(const struct streams *s, enum hearsay_close how, const struct conversation *c)
 {
     switch (how) {
     case HEARSAY_CLOSE_REFUSED:
@@ -44,7 +54,7 @@ static const char *close_text(enum hearsay_close how, const struct conversation 
     case HEARSAY_CLOSE_TIMEOUT:
         return c->stage == STAGE_CONNECTING ? "no connection in time" : "no answer in time";
     case HEARSAY_CLOSE_UNREACHABLE:
-        return "the address is unreachable: there is no route to it, its host is down, or a firewall rejects it";
+        return unreachable_text(s, c);
     case HEARSAY_CLOSE_END:
         break;
     }
@@ -70,7 +80,7 @@ void streams_on_closed(struct streams *s, struct turn *turn, uint32_t id, enum h
     struct conversation *c = conversation_find(s, id);
     if (c != NULL && c->stage != STAGE_WAITING) {
         enum join_fault fault = how == HEARSAY_CLOSE_REFUSED ? JOIN_FAULT_REFUSED : JOIN_FAULT_OTHER;
-        end(s, turn, c, (struct conversation_failure){.text = close_text(how, c), .is_closed = true, .how = how, .fault = fault});
+        end(s, turn, c, (struct conversation_failure){.text = close_text(s, how, c), .is_closed = true, .how = how, .fault = fault});
     }
 }
 
@@ -124,7 +134,7 @@ void streams_on_timer(struct streams *s, struct turn *turn, uint32_t id)
         packing_note_size(turn, &c->address, SIZE_MAX);
     }
     turn->counters->drop_stream_timeout += !c->is_ping && !(c->has_frames && c->stage == STAGE_TALKING);
-    failed(s, turn, c, close_text(HEARSAY_CLOSE_TIMEOUT, c));
+    failed(s, turn, c, close_text(s, HEARSAY_CLOSE_TIMEOUT, c));
 }
 
 /* The wire has only a text for it. memberlist begins the one about keys with a capital or without. */
