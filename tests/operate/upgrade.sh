@@ -31,7 +31,7 @@ found_cluster() { # KEY
 END
     done
     # As some editors save it. Until 0.13.0, an empty key meant none.
-    [ -n "$1" ] || on 3 sed -i 's/^{/{"encrypt_key": "", /' /etc/hearsay/join.json
+    [ -n "$1" ] || on 3 sed -i 's/^{/{"tags": {"encrypt_key": ""}, "encrypt_key": "", /' /etc/hearsay/join.json
     on 3 sh -c 'iconv -t UTF-16 /etc/hearsay/join.json >/srv/join.json && cp /srv/join.json /etc/hearsay/'
     for n in 1 2 3; do
         act "n$n starts" on $n systemctl start hearsay
