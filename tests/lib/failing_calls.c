@@ -5,7 +5,8 @@
  */
 #define _GNU_SOURCE
 #undef _FORTIFY_SOURCE
-#include <dlfcn.h>
+#include "real_call.h"
+
 #include <errno.h>
 #include <execinfo.h>
 #include <fcntl.h>
@@ -31,7 +32,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#define REAL(name) ((__typeof__(&(name)))dlsym(RTLD_NEXT, #name))
 #define CALLERS 3
 #define FRAMES 16
 #define SITE_BYTES 128

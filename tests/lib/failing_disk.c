@@ -4,8 +4,9 @@
  * variables.
  */
 #define _GNU_SOURCE
+#include "real_call.h"
+
 #include <dirent.h>
-#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
@@ -20,7 +21,6 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define REAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
 #define ID_DIGITS 64
 
 enum need { READS, CHANGES, TAKES_ROOM };
