@@ -117,6 +117,9 @@ def handlers_run_while_the_journal_cannot_be_synced(stage: Stage) -> None:
 def queue_and_crash(host: Host, before_crash=lambda: None) -> None:
     host.send("wait", "poweroff")
     within("the first script runs", lambda: host.events() == ["wait"])
+
+    # `hearsay event` waits only for the sender's record. With that alone, the event has reached nobody, and is sent however late the start is.
+    within("the queue has a record too", lambda: (host.data / "events.journal").read_bytes().count(b"poweroff") == 2)
     before_crash()
     host.stop(signal.SIGKILL)
     host.gate.touch()
