@@ -19,7 +19,7 @@ void id_map_deinit(struct id_map *map, const struct hearsay_allocator *memory);
 /* NULL if the id is absent. */
 void *id_map_find(const struct id_map *map, uint32_t id);
 /* Makes room for one more. False when memory is out. */
-bool id_map_reserve(struct id_map *map, const struct hearsay_allocator *memory);
+[[nodiscard]] bool id_map_reserve(struct id_map *map, const struct hearsay_allocator *memory);
 /* The id must be absent, and room reserved. A removal makes room too. */
 void id_map_insert(struct id_map *map, uint32_t id, void *object);
 /* The id must be present. */

@@ -14,7 +14,7 @@ static inline void *memory_resize(const struct hearsay_allocator *memory, void *
 }
 
 /* size bytes of zeros, or NULL. */
-void *memory_zeros(const struct hearsay_allocator *memory, size_t size);
+[[nodiscard]] void *memory_zeros(const struct hearsay_allocator *memory, size_t size);
 
 static inline void memory_free(const struct hearsay_allocator *memory, void *old)
 {
@@ -24,6 +24,7 @@ static inline void memory_free(const struct hearsay_allocator *memory, void *old
 }
 
 /* Doubles an array of *capacity elements, or allocates `first` elements. NULL when memory is out; the array and *capacity then stay. */
+[[nodiscard]]
 void *memory_double(const struct hearsay_allocator *memory, void *array, uint32_t *capacity, uint32_t first, size_t element_size);
 
 /* realloc and free of the C library. */
@@ -46,9 +47,9 @@ static inline struct hearsay_bytes buffer_bytes(const struct buffer *b)
 void buffer_init(struct buffer *b, const struct hearsay_allocator *memory);
 void buffer_deinit(struct buffer *b);
 /* Makes room for size more bytes without changing size. False when memory is out. May move data. */
-bool buffer_reserve(struct buffer *b, size_t size);
+[[nodiscard]] bool buffer_reserve(struct buffer *b, size_t size);
 /* Appends; false (and unchanged) when memory is out. data may be NULL to append uninitialised bytes. */
-bool buffer_append(struct buffer *b, const void *data, size_t size);
+[[nodiscard]] bool buffer_append(struct buffer *b, const void *data, size_t size);
 /* Forgets the content, keeps the memory. */
 static inline void buffer_clear(struct buffer *b)
 {

@@ -22,6 +22,7 @@ void seen_deinit(struct seen_filter *seen, const struct hearsay_allocator *memor
 /* NULL if the hash is unknown. */
 const struct seen_cell *seen_find(const struct seen_filter *seen, uint64_t hash);
 /* Makes room for one more. It keeps at least the last `most` hashes of the last keep_us. Returns false if memory is out. */
+[[nodiscard]]
 bool seen_reserve(struct seen_filter *seen, const struct hearsay_allocator *memory, uint64_t now, uint64_t keep_us, uint32_t most);
 /* Adds or renews a hash. Room must be reserved. */
 void seen_add(struct seen_filter *seen, uint64_t hash, uint64_t now);

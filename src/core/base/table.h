@@ -31,8 +31,8 @@ uint32_t table_find(const struct table *t, struct hearsay_bytes key);
 void table_fetch(const struct table *t, struct hearsay_bytes key);
 uint32_t table_guess(const struct table *t, struct hearsay_bytes key);
 /* Makes room for one more, or for `more`. False when memory is out. */
-bool table_reserve(struct table *t);
-bool table_reserve_many(struct table *t, uint32_t more);
+[[nodiscard]] bool table_reserve(struct table *t);
+[[nodiscard]] bool table_reserve_many(struct table *t, uint32_t more);
 /* The key must be absent and room reserved. */
 void table_insert(struct table *t, uint32_t number);
 void table_remove(struct table *t, uint32_t number);

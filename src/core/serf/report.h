@@ -10,6 +10,6 @@
 
 hearsay_err report_set(struct buffer *kept, struct turn *turn, struct hearsay_bytes report);
 /* Adds the field to what user_state_write wrote, unless the report is empty. Returns false if memory is out. */
-bool report_append(struct buffer *state, struct hearsay_bytes report);
+[[nodiscard]] bool report_append(struct buffer *state, struct hearsay_bytes report);
 
 #endif

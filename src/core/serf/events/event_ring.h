@@ -49,7 +49,7 @@ struct event_ring {
 
 void event_ring_deinit(struct event_ring *ring, const struct hearsay_allocator *memory);
 /* Makes sure that the ring has the memory to claim a slot and to add this event. Returns false if memory is out. */
-bool event_ring_reserve(struct event_ring *ring, struct turn *turn, const struct serf_user_event *event);
+[[nodiscard]] bool event_ring_reserve(struct event_ring *ring, struct turn *turn, const struct serf_user_event *event);
 /* Returns the slot for this Lamport time, and forgets the events of an earlier time in it. Returns NULL if memory is out. */
 struct event_slot *event_ring_claim(struct event_ring *ring, struct turn *turn, uint64_t ltime);
 /* Returns NULL if the slot lacks the event. */
