@@ -137,8 +137,7 @@ void reunion_trust_seed(struct hubs *h, const struct turn *turn, uint32_t stream
 {
     struct conversation *c = conversation_find(h->streams, stream);
     if (c != NULL && c->ticket != 0 && has_lost_hubs(h, turn)) {
-        pool_release(h->streams->pool, c->target);
-        c->target = NULL;
+        conversation_forget_target(h->streams, c);
     }
 }
 

@@ -174,6 +174,22 @@ void conversation_exempt(struct streams *s, struct conversation *c)
     *open_count_of(s, c) += 1;
 }
 
+void conversation_on_hub(struct conversation *c)
+{
+    c->has_hub = true;
+}
+
+void conversation_redirect(struct conversation *c, const struct hearsay_address *address)
+{
+    c->address = *address;
+}
+
+void conversation_forget_target(struct streams *s, struct conversation *c)
+{
+    pool_release(s->pool, c->target);
+    c->target = nullptr;
+}
+
 void conversation_hold(struct streams *s, struct turn *turn, struct conversation *c, const struct purpose *purpose)
 {
     c->is_held = true;

@@ -102,5 +102,10 @@ void conversation_on_progress(struct turn *turn, struct conversation *c, uint64_
 void conversation_hold(struct streams *s, struct turn *turn, struct conversation *c, const struct purpose *purpose);
 /* The open stream no longer counts against streams_max. The caller allows one for each living member and direction. */
 void conversation_exempt(struct streams *s, struct conversation *c);
+/* The host is about to open the stream, but through a hub, or to this address instead. */
+void conversation_on_hub(struct conversation *c);
+void conversation_redirect(struct conversation *c, const struct hearsay_address *address);
+/* A join accepts whoever answers at its address, and not only the member that had it before. */
+void conversation_forget_target(struct streams *s, struct conversation *c);
 
 #endif
