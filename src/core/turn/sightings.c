@@ -5,6 +5,8 @@
  */
 #include "core/turn/sightings.h"
 
+#include <stdckdint.h>
+
 #define SIGHTING_SERIES(kind, word, series_s) series_s,
 
 /* Only a pause of at least this length is recorded as a possible cause of a failure, since a shorter one gets nobody declared failed. With
@@ -162,9 +164,7 @@ static void sight_pause(struct dossier *dossier, uint64_t now, uint32_t pause_ms
         stalls->first_us -= pause_ms * UINT64_C(1000);
     }
     stalls->count++;
-    if (pause_ms < UINT32_MAX - stalls->total) {
-        stalls->total += pause_ms;
-    } else {
+    if (ckd_add(&stalls->total, stalls->total, pause_ms)) {
         stalls->total = UINT32_MAX;
     }
 

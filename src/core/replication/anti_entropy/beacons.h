@@ -28,13 +28,11 @@ struct beacons {
     struct handover *handover;
 };
 
-/* A member turned out to hold the store. It becomes a peer and hears our beacon at once. */
-void beacons_greet(struct beacons *b, struct turn *turn, uint32_t slot);
+/* Do two stores have the same entries? */
+bool beacons_match(struct merkle_root ours, const struct store_message_beacon *theirs);
 /* Writes our beacon as a message that rides with a ping. Returns its size, or 0 if there is none. */
 size_t beacons_write(const struct beacons *b, const struct turn *turn, uint8_t *bytes, size_t capacity);
-/* Reads what a message says about the peer's store as a whole: its beacon, its sync status, and how far other members have got. */
-void beacons_on_message(struct beacons *b, struct turn *turn, uint32_t peer, uint32_t stream, const struct store_message *m);
-/* Compares the beacons that came before we had sealed their epoch. */
-void beacons_compare_early(struct beacons *b, const struct turn *turn);
+/* Steps 2 to 4, for a message with a beacon. Returns true if the roots are equal. */
+bool beacons_compare(struct beacons *b, struct turn *turn, uint32_t peer, const struct store_message *m);
 
 #endif
