@@ -51,8 +51,8 @@ static void in_a_calm_cluster_a_message_takes_one_path_once_and_at_full_speed(vo
     for (enum traffic traffic = 0; traffic < TRAFFIC_KINDS; traffic++) {
         NAME_CELL("traffic %u", traffic);
         struct route route = route_under(traffic, WHEN_ALWAYS);
-        MUST(route.uses_rings != route.adds_random);
-        MUST(route.uses_rings || traffic == TRAFFIC_LARGE_EVENT);
+        MUST(route.uses_rings);
+        MUST(!route.adds_random || traffic == TRAFFIC_LARGE_EVENT); /* in later rounds */
         MUST(!route.resends_recent && !route.is_paced);
     }
 }

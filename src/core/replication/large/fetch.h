@@ -39,6 +39,7 @@ struct fetch {
     void *context;
     struct wants wants;
     uint32_t lines; /* streams to sources */
+    uint64_t last_event_bytes; /* of the last one that was fetched, since an offer does not tell the size */
     struct fed_mark { /* one for values up to FEED_VALUE_SMALL, which all feeds carry, and one for larger ones */
         struct hearsay_entry_version last; /* that a feed has brought */
         uint64_t until;                    /* the feed is expected to bring later values of that writer until then */
