@@ -11,7 +11,6 @@
 #include <hearsay/problems.h>
 
 #define VITALS_VERSION 1
-#define DOCUMENT_VERSION 1
 #define DOCUMENT_BYTES_MAX ((size_t)1 << 20) /* a longer document is cut */
 #define RECALL_VERSION 1
 

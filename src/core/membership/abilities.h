@@ -26,9 +26,19 @@ struct abilities {
 #define ABILITIES_FEW 3 /* asked at once */
 
 /* What we say of ourselves; 0 when we keep it to ourselves. */
-uint32_t abilities_own(const struct hearsay_options *options);
+uint32_t abilities_own(const struct turn *turn);
 /* What the member said: wire version and abilities, 0 = nothing so far. */
 uint32_t abilities_of(const struct member *member);
+/* Has the present process of this member told its abilities? Every hearsay node has one of these two. */
+static inline bool abilities_are_known(const struct member *member)
+{
+    return member->can_fetch || member->can_watch;
+}
+/* Does it run the small core (node/modules.h)? */
+static inline bool abilities_is_small(const struct member *member)
+{
+    return abilities_are_known(member) && !member->can_fetch;
+}
 /* A member of memberlist's or Serf's kind, as far as we know: it answered, or did not answer, without a word of hearsay. */
 static inline bool abilities_is_go(const struct member *member)
 {
@@ -50,7 +60,7 @@ void abilities_set_tunnel(struct members *m, uint32_t slot, bool can_tunnel);
 /* A message of the member shows one of ABILITIES_MORE. */
 void abilities_note(struct members *m, uint32_t slot, uint32_t ability);
 
-/* Is there another living member of which we do not know that it can fetch, or holds the store? */
+/* Is there another living member that has told no abilities, and is not known to hold the store? */
 bool abilities_are_missing(const struct members *m);
 
 #endif

@@ -16,7 +16,8 @@
 enum direct_flag {
     DIRECT_CLOSE_IF_IDLE = 1, /* the receiver is short of descriptors */
     DIRECT_REFUSED = 2,       /* the receiver takes nothing beyond the offset */
-    DIRECT_IN_LINE = 4        /* the sender's message waits behind others, and that queue is moving */
+    DIRECT_IN_LINE = 4,       /* the sender's message waits behind others, and that queue is moving */
+    DIRECT_NEVER = 8          /* beside DIRECT_REFUSED: the receiver has the small core */
 };
 
 struct direct_message {

@@ -297,7 +297,7 @@ static void on_tunnel_closed(void *context, struct turn *turn, uint32_t stream)
 
 void tunnels_init(struct detector *d, struct turn *turn)
 {
-    if ((abilities_own(turn->options) & HEARSAY_CAN_TUNNEL) != 0) {
+    if ((abilities_own(turn) & HEARSAY_CAN_TUNNEL) != 0) {
         links_listen(turn, &(struct link_listener){.type = MESSAGE_TUNNEL,
                                                    .context = d,
                                                    .on_connected = on_tunnel_connected,
