@@ -16,6 +16,30 @@ STORY(two_halves_part_bury_each_other_and_meet_again)
     expect_converged_within(c, seconds(30));
 }
 
+static void n4_is_like_serf(struct story *, struct hearsay_options *options, unsigned number)
+{
+    if (number == 4) {
+        hearsay_options_memberlist(options);
+        hearsay_options_protocol(options, HEARSAY_SERF);
+    }
+}
+
+/* Serf may gossip its refutation to members that do not list it yet. Without a second exchange, one heal in forty is slow. So this story
+ * counts over all its seeds, and needs some hundred of them. */
+STORY(a_member_of_serf_is_back_soon_after_a_cut)
+{
+    static unsigned heals, slow;
+    start_with(c, 4, n4_is_like_serf);
+    advance(c, seconds(10));
+    partition(c, n4, except(n4));
+    advance(c, seconds(37));
+    mend(c);
+
+    heals++;
+    slow += expect_converged_within(c, seconds(60)) > seconds(5);
+    expect(c, slow <= 3 + heals / 200, "hardly any heal takes over 5 s, but %u of %u do", slow, heals);
+}
+
 /* The dead are long out of the list and nobody gossips to them any more: only the address book remembers. */
 STORY(a_long_partition_heals_by_the_address_book)
 {

@@ -102,6 +102,25 @@ STORY(a_partition_that_ends_amid_the_verdicts_harms_no_member_of_the_same_side)
     expect_never_told(c, from_to(31, 60), HEARSAY_MEMBER_FAILED, from_to(31, 60));
 }
 
+/* The sides then suspect their own members on the word of the other side, and some of the many final probes are lost. */
+STORY(a_lost_final_probe_after_a_partition_is_no_verdict)
+{
+    nodes one = from_to(1, 50);
+    latency(c, ms(40), 0);
+    start(c, 100);
+    advance(c, seconds(30));
+    lose(c, 0.05);
+
+    for (unsigned i = 0; i < 4; i++) {
+        partition(c, one, except(one));
+        advance(c, seconds(10));
+        mend(c);
+        advance(c, seconds(30));
+    }
+    expect_never_told(c, one, HEARSAY_MEMBER_FAILED, one);
+    expect_never_told(c, except(one), HEARSAY_MEMBER_FAILED, except(one));
+}
+
 STORY(a_node_drops_its_suspicions_when_its_cut_ends)
 {
     start_calm(c, NULL);

@@ -15,7 +15,7 @@ static void without_suspicion(struct story *c, struct hearsay_options *options, 
 STORY(without_suspicion_the_first_failed_probe_is_the_verdict)
 {
     start_with(c, 10, without_suspicion);
-    crash(c, n3);
+    switch_off(c, n3); /* after a crash, the refused connection would be the verdict */
     span noticed = expect_sees_within(c, seconds(8), except(n3), n3, DEAD);
     expect(c, noticed >= ms(990), "one whole probe lies before it");
     expect_never_told(c, everyone, HEARSAY_MEMBER_SUSPECT, n3);
