@@ -432,6 +432,37 @@ STORY(two_that_return_with_old_deletes_do_not_purge_them_untold)
     }
 }
 
+/* n3 leaves for good. Then each job is written and deleted again, so the keys never need more room than at the start. */
+static void expect_room_after_a_leave(struct story *c, amend_options *amend, unsigned keys, size_t size)
+{
+    start_three(c, amend);
+    put_keys(c, n1, 0, keys, size, ms(1));
+    advance(c, seconds(30));
+    leave(c, n3);
+    advance(c, seconds(5));
+    switch_off(c, n3);
+
+    unsigned refused = 0;
+    for (unsigned job = FIRST_OWN_KEY; job < FIRST_OWN_KEY + 1500; job++, advance(c, seconds(8))) {
+        if (try_put(c, n1, job, 8, 1) == HEARSAY_OK) {
+            delete_key(c, n1, job);
+        } else {
+            refused++;
+        }
+    }
+    expect(c, refused == 0, "the tombstones make room in time, but %u of 1500 writes are refused", refused);
+}
+
+STORY(tombstones_do_not_fill_the_last_entries_after_a_host_has_left)
+{
+    expect_room_after_a_leave(c, with_1000_entries, 800, 8);
+}
+
+STORY(tombstones_do_not_fill_the_last_bytes_after_a_host_has_left)
+{
+    expect_room_after_a_leave(c, with_1_mib, 103, 10080);
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);
