@@ -68,6 +68,10 @@ struct hearsay_resolved_seed {
 };
 /* Answers HEARSAY_RESOLVE_SEED. */
 HEARSAY_API void hearsay_seed_resolved(struct hearsay_node *node, uint64_t now, const struct hearsay_resolved_seed *seed);
+/* Answers it instead if the lookup has shown that the name does not exist, as opposed to having failed. A new store on disk waits for
+ * every seed, but the node that is first in its own list does not wait for such names. The arguments are as in hearsay_resolved_seed. */
+HEARSAY_API void hearsay_seed_absent(struct hearsay_node *node, uint64_t now, uint32_t ticket, uint32_t number, const char *error,
+                                     bool is_new);
 
 #define HEARSAY_SILENT_NAMED 5
 struct hearsay_seed_report {

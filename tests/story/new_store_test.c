@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * A new store waits while most of its seeds have not admitted it, because the cluster's entries may be there. A store that has served
- * never waits, and neither does a cluster whose seeds all run.
+ * A new store waits for seeds that have not admitted it, because the cluster's entries may be there. A store that has served never waits,
+ * and neither does a cluster whose seeds all run.
  */
 #include "../lib/store_story.h"
 
@@ -187,9 +187,64 @@ STORY(a_new_host_needs_only_one_seed_that_serves)
     expect_ready_within(c, seconds(12), n4);
 }
 
-STORY(half_of_the_seeds_found_a_cluster)
+STORY(one_silent_seed_keeps_new_disks_waiting_until_it_has_answered_once)
 {
-    start_apart_with(c, 4, with_disk);
+    start_apart_with(c, 3, with_disk);
+    switch_off(c, n1);
+    give_seeds(c, n2 | n3, OLD_HOSTS);
+    expect_wait(c, n2 | n3);
+    expect(c, shows_problem_after(c, seconds(10), n2, "store-waiting", "1 of 3 has never answered (10."), "n2 names the seed");
+
+    restart(c, n1);
+    give_seeds(c, n1, OLD_HOSTS);
+    expect_ready_within(c, seconds(5), OLD_HOSTS);
+}
+
+STORY(hosts_that_list_only_the_others_wait_for_a_silent_one)
+{
+    start_apart_with(c, 3, with_disk);
+    switch_off(c, n1);
+    give_seeds(c, n2, n1 | n3);
+    give_seeds(c, n3, n1 | n2);
+    expect_wait(c, n2 | n3);
+}
+
+static void answer_without_address(struct story *c, nodes who, uint32_t ticket, uint32_t number, bool is_absent)
+{
+    struct hearsay_resolved_seed failure = {ticket, number, .error = "cannot resolve \"other.test\""};
+    if (is_absent) {
+        hearsay_seed_absent(AT(who), ticket, number, failure.error, false);
+    } else {
+        hearsay_seed_resolved(AT(who), &failure);
+    }
+}
+
+/* The node's list has two names. Its own is at this place, and the other has no address. */
+static void give_names(struct story *c, nodes who, uint32_t own_place, bool is_absent)
+{
+    struct hearsay_resolved_seed own = {.number = own_place, .has_own = true};
+    expect(c, hearsay_add_seeds(AT(who), HEARSAY_SEEDS_REQUIRED, 2, true, false, &own.ticket) == HEARSAY_OK, "it takes the seeds");
+    hearsay_seed_resolved(AT(who), &own);
+    answer_without_address(c, who, own.ticket, 1 - own_place, is_absent);
+    host_drain(host_of(c, who));
+}
+
+STORY(only_the_first_host_of_its_list_ignores_names_that_do_not_exist)
+{
+    start_apart_with(c, 3, with_disk);
+    give_names(c, n1, 0, true);
+    give_names(c, n2, 1, true);
+    give_names(c, n3, 0, false);
+
+    expect_ready_within(c, seconds(2), n1);
+    expect_wait(c, n2 | n3);
+    expect(c, shows_problem_after(c, seconds(10), n2, "store-waiting", "other.test"), "n2 names the seed");
+    expect(c, shows_problem_after(c, seconds(10), n3, "store-waiting", "other.test"), "n3 does so after a failed lookup");
+}
+
+STORY(half_of_the_seeds_found_a_cluster_in_memory)
+{
+    start_apart_with(c, 4, with_store);
     switch_off(c, n3 | n4);
     give_seeds(c, n1 | n2, from_to(1, 4));
     expect_ready_within(c, seconds(2), n1 | n2);

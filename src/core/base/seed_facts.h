@@ -12,7 +12,8 @@
 struct seed_facts {
     uint32_t hosts, silent; /* silent: so many have never admitted this node, because they do not answer or have another key */
     struct hearsay_address first_silent;
-    uint64_t digest; /* of their addresses */
+    uint32_t unheard; /* entries of the list of which no address has ever admitted this node, or which have no address */
+    uint64_t digest;  /* of their addresses */
     bool is_first_round;
     bool met_other_key; /* in this round or the one before */
     bool names_self;

@@ -12,6 +12,8 @@
 /* Have at least half of the list's hosts never answered? Adds them to the report. */
 bool seed_report_count_silent(const struct rounds *r, const struct seed_list *list, struct hearsay_seed_report *report);
 struct hearsay_seed_report seed_report_of(const struct rounds *r, const struct lifecycle *life, uint64_t host_now);
+/* Must a new store on disk still wait for this seed of the list? */
+bool seed_report_is_unheard(const struct rounds *r, const struct seed_list *list, const struct seed *seed);
 /* list may be NULL. */
 struct seed_facts seed_report_facts(const struct rounds *r, const struct seed_list *list);
 

@@ -23,7 +23,7 @@ def a_stored_wait_lasts_until_the_cluster_answers(stage: Stage) -> None:
     restarted, new = host(stage, 4).start(), host(stage, 5).start()
 
     for agent in (restarted, new):
-        within("it says for whom it waits", lambda: f"3 of 5 have never answered, such as {NET}.1" in " ".join(agent.call("status").stdout.split()))
+        within("it says for whom it waits", lambda: f"3 of 5 have never answered ({NET}.1:7946; {NET}.2:7946; {NET}.3:7946)" in " ".join(agent.call("status").stdout.split()))
         assert "waits for seeds" in agent.call("kv get", "motd").stderr
         assert agent.call("status", "--ready").returncode == 1
     assert restarted.run("kv get", "early").strip() == "write"
