@@ -19,6 +19,7 @@ enum awaited_mode {
 };
 
 #define AWAITED_TEXT 256
+#define AWAITED_WHOLE_VALUE "--tag must match the whole value, so write .* for any text"
 
 struct awaited {
     enum awaited_mode mode;
@@ -38,6 +39,8 @@ void awaited_close(struct awaited *a);
 bool awaited_refresh(struct awaited *a);
 /* Whether the filters mean this member, whatever its status. That is certain only if we can apply them all. */
 bool awaited_passes_filters(const struct awaited *a, const struct roster_member *m);
+/* Whether --node names this member. */
+bool awaited_is_named(const struct awaited *a, const char *name);
 bool awaited_can_apply_filters(const struct awaited *a);
 void awaited_note(struct awaited *a, struct hearsay_bytes from, bool is_answer);
 /* Whether every member that was asked has answered. */
@@ -46,6 +49,8 @@ bool awaited_is_complete(const struct awaited *a);
 bool awaited_is_anybody(struct awaited *a, bool is_late, char names[AWAITED_TEXT]);
 /* Names on standard error each of the named members that is failed, has left or is unknown, and has sent nothing. */
 void awaited_warn_of_absent(const struct awaited *a);
+/* Says on standard error if the filters by tag have excluded everybody, or a member that was named. */
+void awaited_warn_of_unmatched(const struct awaited *a);
 /* Says on standard error how many of the addressed members have sent nothing, if there are any. */
 void awaited_warn_of_unheard(const struct awaited *a);
 

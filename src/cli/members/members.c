@@ -32,9 +32,15 @@ static bool put_request(struct writer *w)
 {
     uint8_t room[ROOM];
     struct writer filters = writer_of(room, sizeof room);
-    if (!check_status() || !query_check_expression("name", name) || !query_put_tags(&filters, &tags, role)) {
+    if (!check_status() || !query_check_expression("name", name) || !query_anchor_tags(&tags) ||
+        (role != nullptr && !query_check_expression("role", role)) ||
+        !query_put_tags(&filters, &tags, role == nullptr ? nullptr : query_anchor(role))) {
         return false;
     }
+
+    /* The agent adds ^ and $ too, but as Serf does: around "a|b" as it stands. An empty name or status is no filter. */
+    name = name[0] == '\0' ? name : query_anchor(name);
+    status = status[0] == '\0' ? status : query_anchor(status);
     fields_write(w, FIELDS(field_str("Name", name), field_str("Status", status), field_encoded("Tags", writer_bytes(&filters))));
     return (!w->is_full && !filters.is_full) || COMMAND_FAIL_FALSE("the filters are too long");
 }
