@@ -37,6 +37,17 @@ static void try_answer(struct hearsay_bytes bytes, struct text *room)
     }
 }
 
+static void try_claims(struct hearsay_bytes rest)
+{
+    size_t before = rest.size;
+    for (struct batch_claim claim; batch_wire_next_claim(&rest, &claim); before = rest.size) {
+        FUZZ_CHECK(rest.size < before && claim.run != 0);
+        for (struct hearsay_bytes name; batch_wire_next_host(&claim.hosts, &name);) {
+            FUZZ_CHECK(memchr(name.data, '\0', name.size) == nullptr);
+        }
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct text room = {0};
@@ -44,5 +55,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     text_clear(&room);
     try_answer(bytes_of(data, size), &room);
     text_deinit(&room);
+    try_claims(bytes_of(data, size));
     return 0;
 }

@@ -257,6 +257,7 @@ static void hearings(void)
     seed("hearing", -1, writer_bytes(&w));
     seed("batch", -1, bytes_of_string("\x85\xa3Run\x07\xa6Stamps\xa8stampone\xa4Left\x64\xa4Name\xa2up\xa7Payload\xa2v2"));
     seed("batch", -1, bytes_of_string("\x84\xa3Run\x07\xa5Stamp\x09\xa6Memory\x64\xa5Limit\x10"));
+    seed("batch", -1, bytes_of("\x83\xa3Run\x07\xa4Name\xa2up\xa5Hosts\xa3n1", 24));
     seed("batch", -1, bytes_of_string("\x85\xa3Run\x07\245Ended\xc3\247Failure\xa2no\244Code\x03\xa6Output\xa3why"));
     seed("documents", -1, bytes_of("\x94\x01\xa3log\x07\x00\x94\x01\xa3log\x07\x01", 16));
     seed("documents", -1, bytes_of_string("\x93\x01\x02\xa4page"));

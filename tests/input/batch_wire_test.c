@@ -57,6 +57,7 @@ static struct batch_answer any_answer(struct rng *rng, struct room *room)
         answer.greeting.stamp = any_number(rng);
         answer.greeting.memory_ms = any_number(rng) - 1;
         answer.greeting.limit_ms = any_number(rng) - 1;
+        answer.claims = any_bytes(rng, room->first);
     }
     return answer;
 }
@@ -99,7 +100,38 @@ static void an_answer_is_read_as_written(struct rng *rng)
     HOLDS(read.result.exit_code == meant.result.exit_code, "its exit code is %lld", (long long)read.result.exit_code);
     HOLDS(bytes_equal(read.result.failure, meant.result.failure), "its failure differs");
     HOLDS(bytes_equal(read.result.output, meant.result.output), "its output differs");
+    HOLDS(bytes_equal(read.claims, meant.claims), "its claims differ");
     text_deinit(&message);
+}
+
+static void claims_are_read_as_written(struct rng *rng)
+{
+    struct room room;
+    struct text hosts = {}, claims = {};
+    size_t host_count = (size_t)rng_below(rng, 100), claim_count = (size_t)rng_below(rng, 4);
+    for (size_t i = 0; i < host_count; i++) {
+        batch_wire_add_host(&hosts, "web1");
+    }
+
+    struct batch_claim meant = {any_number(rng), any_bytes(rng, room.first), text_bytes(&hosts), rng_below(rng, 2) == 0};
+    for (size_t i = 0; i < claim_count; i++) {
+        batch_wire_put_claim(&claims, &meant);
+    }
+
+    struct hearsay_bytes rest = text_bytes(&claims), name;
+    for (struct batch_claim read; batch_wire_next_claim(&rest, &read); claim_count--) {
+        HOLDS(read.run == meant.run && read.is_command == meant.is_command && bytes_equal(read.name, meant.name), "a claim differs");
+
+        size_t count = 0;
+        while (batch_wire_next_host(&read.hosts, &name) && bytes_equal(name, bytes_of_string("web1"))) {
+            count++;
+        }
+        HOLDS(count == host_count, "it has %zu hosts instead of %zu", count, host_count);
+    }
+
+    HOLDS(claim_count == 0 && rest.size == 0, "not all claims were read");
+    text_deinit(&hosts);
+    text_deinit(&claims);
 }
 
 static struct hearsay_bytes cut_off(struct rng *rng, const struct text *message)
@@ -150,6 +182,7 @@ int main(int argc, char **argv)
 {
     static const struct property properties[] = {{"a question is read as written", a_question_is_read_as_written},
                                                  {"an answer is read as written", an_answer_is_read_as_written},
+                                                 {"claims are read as written", claims_are_read_as_written},
                                                  {"a message that is cut off is refused", a_message_that_is_cut_off_is_refused},
                                                  {"only whole stamps up to the limit are read", only_whole_stamps_up_to_the_limit_are_read},
                                                  {"a success needs the exit code 0", a_success_needs_the_exit_code_0}};

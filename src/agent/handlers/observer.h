@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * A query whose handlers' results are wanted, whatever they are. The handlers get it like any other query, but what they print goes to the
- * observer and is no answer.
+ * A query whose handlers' results are wanted, whatever they are. What they print goes to the observer and is no answer. Only handlers whose
+ * selector names the query get it, because the exit code of a script that logs all events says nothing about the work.
  */
 #ifndef HEARSAY_AGENT_HANDLERS_OBSERVER_H
 #define HEARSAY_AGENT_HANDLERS_OBSERVER_H

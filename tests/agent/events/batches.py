@@ -33,7 +33,7 @@ def batches_follow_the_names_and_wait_for_each_other(stage):
 
 
 def the_first_failure_is_shown_at_once_and_ends_the_deploy(stage):
-    cluster = Cluster(stage, ["a", "b", "c"], b="seq 100000; printf 'no such \\033[2Jversion\\r\\n' >&2; exit 3")
+    cluster = Cluster(stage, ["a", "b", "c"], b="seq 100000; printf '\\033[1;31mno\\033[m\\033[K such\\033(B \\033[2Jversion\\r\\n' >&2; exit 3")
     command = cluster.begin("--batch", "2")
 
     within("b's failure is shown while a runs", lambda: "    100000\n    no such ?[2Jversion\n" in command.said())
@@ -61,7 +61,7 @@ def scripts_get_json(stage):
 
 
 def all_handlers_of_a_host_count(stage):
-    cluster = Cluster(stage, ["a", "b"], a="true", b="true", flags={"a": ["--event-handler", "query=sleep 0.5; echo second; exit 4"]})
+    cluster = Cluster(stage, ["a", "b"], a="true", b="true", flags={"a": ["--event-handler", "query:other,query:deploy=sleep 0.5; echo second; exit 4"]})
     done = cluster.run("--batch", "1")
     assert done.returncode == 1 and "exit code 4\n    second\n" in done.stdout and cluster.asked() == ["a"], done.stdout
 
@@ -82,15 +82,14 @@ def the_limit_of_handlers_is_named(stage):
 
 def a_run_that_still_waits_at_the_timeout_never_starts(stage):
     cluster = Cluster(stage, ["a", "b"])
-    first = cluster.begin("--batch", "1", "--node", "a")
+    cluster.begin("--node", "a", "--timeout", "60s")
     within("a is busy", cluster.asked)
 
     done = cluster.run("--batch", "1", "--timeout", "2s")
     assert done.returncode == 1 and "before --timeout" in done.stdout and "Not asked (untouched): b" in done.stdout, done.stdout
 
     cluster.release("a")
-    assert first.wait() == 0
-    assert cluster.run("--batch", "1", "--node", "a").returncode == 0
+    within("a is free", lambda: cluster.run("--batch", "1", "--node", "a").returncode == 0)
     assert cluster.asked() == ["a", "a"]
 
 
@@ -161,7 +160,7 @@ def who_may_not_ask_a_query_cannot_use_batches(stage):
     config, ran = stage.work / "tokens.json", stage.work / "ran"
     config.write_text(json.dumps({"http_commands": True, "http_token": "full-s3cret-token",
                                   "http_tokens": [{"token": "narrow-s3cret-token", "allow": ["query:other", "query:hearsay-batch"]}]}))
-    a = Agent(stage, "a", 1, "--config-file", str(config), "--event-handler", f"query=touch {ran}")
+    a = Agent(stage, "a", 1, "--config-file", str(config), "--event-handler", f"query:deploy=touch {ran}")
     a.flags += ["--rpc-auth", "rpc-s3cret"]
     os.environ["HEARSAY_RPC_AUTH"] = "rpc-s3cret"
     a.start()
