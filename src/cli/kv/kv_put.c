@@ -1,20 +1,23 @@
 /* SPDX-License-Identifier: MIT
  *
  * hearsay kv put and delete: writes one entry. When the command ends well the agent has it durably (in memory without --data-dir), and with
- * --copies as many agents have.
+ * --copies as many agents have. delete --prefix does that for all keys with a prefix.
  */
 #include "cli/kv/kv.h"
 
 #include "cli/base/value.h"
+#include "cli/kv/sweep.h"
 #include "common/rpc/fields.h"
 
 #include <errno.h>
+#include <hearsay/services.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 static const char *file, *ttl, *copies = "1", *timeout = "10s";
 static uint64_t copy_count, timeout_ms, ttl_ms;
+static bool is_prefix;
 
 /* ---- the value ---- */
 
@@ -68,9 +71,36 @@ static int run_put(int count, char **arguments)
     return read_flags(key) && read_value(count, arguments, &value) ? ask("kv-put", key, &value) : EXIT_FAILED;
 }
 
+static int delete_prefix(struct hearsay_bytes prefix)
+{
+    if (prefix.size == 0) {
+        return COMMAND_USAGE("the prefix is empty and would match every key, so nothing was deleted; is a variable unset?");
+    }
+    if (bytes_begin_with(prefix, HEARSAY_SERVICE_PREFIX)) {
+        return command_fail("keys that begin with " HEARSAY_SERVICE_PREFIX " are written by services: use hearsay service deregister");
+    }
+
+    uint64_t deleted;
+    bool is_done = read_flags(prefix) && kv_await_complete(timeout_ms, "nothing was deleted", &(bool){false}) &&
+                   sweep_run(&(struct sweep){.prefix = prefix, .goal = {copy_count, timeout_ms}, .what = "keys with this prefix"}, &deleted);
+    if (!is_done) {
+        return EXIT_FAILED;
+    }
+
+    if (command_is_json) {
+        json_print(stdout, FIELDS(field_uint("deleted", deleted)));
+    } else {
+        printf("%llu %s deleted\n", (unsigned long long)deleted, kv_entries(deleted));
+    }
+    return EXIT_DONE;
+}
+
 static int run_delete(char *argument)
 {
     struct hearsay_bytes key = bytes_of_string(argument);
+    if (is_prefix) {
+        return delete_prefix(key);
+    }
     return read_flags(key) ? ask("kv-delete", key, NULL) : EXIT_FAILED;
 }
 
@@ -89,7 +119,10 @@ static const struct flag put_flags[] = {
     SHARED_FLAGS,
 };
 
-static const struct flag delete_flags[] = {SHARED_FLAGS};
+static const struct flag delete_flags[] = {
+    {"prefix", FLAG_SWITCH, &is_prefix, NULL, "delete all entries whose keys begin with KEY, and print their number"},
+    SHARED_FLAGS,
+};
 
 const struct command command_kv_put = {
     .name = "kv put",
@@ -106,11 +139,14 @@ const struct command command_kv_put = {
 
 const struct command command_kv_delete = {
     .name = "kv delete",
-    .summary = "delete an entry",
+    .summary = "delete an entry, or all with a prefix",
     .usage = "kv delete [flags] KEY",
     .text =
-        "  Deletes an entry everywhere. A missing key is not an error, since another agent may have one that this agent has not received yet.\n\n"
-        "    hearsay kv delete session/42\n",
+        "  Deletes an entry everywhere. A missing key is not an error, since another agent may have one that this agent has not received yet.\n"
+        "  With --prefix, it deletes what `kv list KEY` shows, except the entries of services. If the agent lacks entries, it waits\n"
+        "  for --timeout, and then fails without deleting any.\n\n"
+        "    hearsay kv delete session/42\n"
+        "    hearsay kv delete --prefix --copies 2 session/\n",
     .flags = delete_flags,
     .run_one = run_delete,
 };

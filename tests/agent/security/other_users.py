@@ -160,7 +160,7 @@ def commands_show_health_or_name_the_remedy(stage):
 
     shared = "event x", "query x", f"join {IP}", "monitor", "force-leave b", "leave", "reachability"
     ours = ("kv get a", "kv put a b", "kv import lines", "kv watch a", "kv backup backup", "tags --set a=b", "send lines", "spread", "top --once",
-            "debug", "reload", "maint", "service register db --port 1", "query --batch 1 x")
+            "debug", "reload", "maint", "service register db --port 1", "query --batch 1 x", "kv delete --prefix a")
     for line in *(f"./hearsay {words}" for words in (*shared, *ours)), *(f"serf {words}" for words in (*shared, "tags -set a=b")):
         said = refusal(OTHER, line)
         assert all(word in said for word in (f"user {OTHER}", "sudo", "token", "trusted_users")), (line, said)
