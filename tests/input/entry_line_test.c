@@ -4,6 +4,7 @@
  */
 #include "property.h"
 
+#include "cli/kv/array.h"
 #include "cli/kv/lines.h"
 #include "common/escape.h"
 
@@ -64,8 +65,56 @@ static void the_limits_hold(struct rng *rng)
     HOLDS(!fits(1, KV_VALUE_MAX + 1) && !fits(1, KV_VALUE_MAX + 2), "a value is too long");
 }
 
+/* Returns how many objects the text has, or -1 if it has a problem. Each must be equal to `meant`. */
+static int count_objects(struct hearsay_bytes text, const json_t *meant)
+{
+    struct lines in;
+    struct array array;
+    char *line;
+    size_t size;
+    lines_begin_memory(&in, text.data, text.size);
+    HOLDS(lines_next(&in, &line, &size) && array_begins(line, size), "it begins no array");
+    array_open(&array, &in, line, size);
+
+    int count = 0;
+    for (json_t *object; (object = array_next(&array)) != nullptr; json_decref(object), count++) {
+        HOLDS(json_equal(object, meant), "object %d differs", count);
+    }
+
+    count = array.problem == nullptr ? count : -1;
+    array_close(&array);
+    lines_close(&in);
+    return count;
+}
+
+static void an_array_is_read_in_any_layout_unless_it_is_cut_off(struct rng *rng)
+{
+    static const char *const blanks[] = {"", "", " ", "\n\t", "\r\n", "\r", "\n\n"};
+    static const char *const tokens[] = {"{", "\"key\"", ":", "\"}],\\\"{\"", ",", "\"more\"", ":", "{", "}", "}"};
+    json_t *meant = json_pack("{s:s,s:{}}", "key", "}],\"{", "more");
+
+    struct text text = {};
+    int count = (int)rng_below(rng, 5);
+    text_puts(&text, "[");
+    for (int i = 0; i < count; i++) {
+        text_printf(&text, "%s%s", PICK(rng, blanks), i == 0 ? "" : ",");
+        for (size_t t = 0; t < sizeof tokens / sizeof tokens[0]; t++) {
+            text_printf(&text, "%s%s", PICK(rng, blanks), tokens[t]);
+        }
+    }
+    text_printf(&text, "%s]", PICK(rng, blanks));
+
+    HOLDS(count_objects(text_bytes(&text), meant) == count, "%s", text.data);
+    HOLDS(count_objects(bytes_of(text.data, 1 + rng_below(rng, text.size - 1)), meant) == -1, "a part of %s passes", text.data);
+    text_deinit(&text);
+    json_decref(meant);
+}
+
 int main(int argc, char **argv)
 {
-    static const struct property properties[] = {{"entries come back", entries_come_back}, {"the limits hold", the_limits_hold}};
+    static const struct property properties[] = {
+        {"entries come back", entries_come_back},
+        {"the limits hold", the_limits_hold},
+        {"an array is read in any layout unless it is cut off", an_array_is_read_in_any_layout_unless_it_is_cut_off}};
     return property_main(argc, argv, properties, sizeof properties / sizeof properties[0]);
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * hearsay kv import: JSON lines into the store.
+ * hearsay kv import: JSON lines into the store, or the array that `consul kv export` writes.
  */
+#include "cli/clock.h"
+#include "cli/kv/array.h"
 #include "cli/kv/lines.h"
 #include "cli/kv/puts.h"
 
@@ -20,27 +22,9 @@ struct import {
     uint64_t services, expired; /* lines left out */
     bool is_backup, is_terminal;
     char wrong[1024];
+    uint64_t line;  /* of the present entry, or of what is wrong */
+    uint64_t taken; /* entries so far */
 };
-
-static bool take_line(struct import *im, const char *text, size_t size)
-{
-    struct line line;
-    json_t *object;
-    const char *wrong = line_parse(&line, &object, text, size, im->is_backup);
-
-    bool is_fine = wrong == NULL;
-    if (!is_fine) {
-        snprintf(im->wrong, sizeof im->wrong, "%s", wrong);
-    } else if (bytes_begin_with(line.key, HEARSAY_SERVICE_PREFIX)) { /* services write these themselves */
-        im->services++;
-    } else if (line.is_expired) {
-        im->expired++;
-    } else if (line.key.size > 0) {
-        is_fine = puts_add(&im->puts, im->in->number, line.key, &line.value, line.ttl_ms);
-    }
-    json_decref(object);
-    return is_fine;
-}
 
 static void show_progress(const struct import *im, bool is_end)
 {
@@ -61,16 +45,68 @@ static void show_copies(void *import)
     show_progress(import, false);
 }
 
+/* `wrong` is what the reader of the entry has returned. */
+static bool take_entry(struct import *im, const struct line *line, const char *wrong)
+{
+    bool is_fine = wrong == NULL;
+    if (!is_fine) {
+        snprintf(im->wrong, sizeof im->wrong, "%s", wrong);
+    } else if (bytes_begin_with(line->key, HEARSAY_SERVICE_PREFIX)) { /* services write these themselves */
+        im->services++;
+    } else if (line->is_expired) {
+        im->expired++;
+    } else if (line->key.size > 0) {
+        is_fine = puts_add(&im->puts, im->line, line->key, &line->value, line->ttl_ms);
+    }
+
+    if (is_fine && ++im->taken % 1000 == 0) {
+        show_progress(im, false);
+    }
+    return is_fine;
+}
+
+static bool take_line(struct import *im, const char *text, size_t size)
+{
+    struct line line;
+    json_t *object;
+    im->line = im->in->number;
+
+    bool is_fine = take_entry(im, &line, line_parse(&line, &object, text, size, im->is_backup));
+    json_decref(object);
+    return is_fine;
+}
+
+static bool take_array(struct import *im, const char *text, size_t size)
+{
+    struct array array;
+    array_open(&array, im->in, text, size);
+
+    bool is_fine = true;
+    for (json_t *object; is_fine && (object = array_next(&array)) != nullptr; json_decref(object)) {
+        struct line line;
+        im->line = array.line;
+        is_fine = take_entry(im, &line, line_read(&line, object, clock_unix_ms()));
+    }
+
+    if (array.problem != nullptr) {
+        im->line = array.line;
+        is_fine = take_entry(im, nullptr, array.problem);
+    }
+    array_close(&array);
+    return is_fine;
+}
+
 static void read_lines(struct import *im)
 {
     char *text;
     size_t size;
-    while (lines_next(im->in, &text, &size) && take_line(im, text, size)) {
-        if (im->in->number % 1000 == 0) {
-            show_progress(im, false);
-        }
+    bool is_fine = true;
+    while (is_fine && lines_next(im->in, &text, &size)) {
+        is_fine = array_begins(text, size) ? take_array(im, text, size) : take_line(im, text, size);
     }
-    if (im->in->problem != NULL) {
+
+    if (is_fine && im->in->problem != NULL) {
+        im->line = im->in->number;
         snprintf(im->wrong, sizeof im->wrong, "%s", im->in->problem);
     }
 }
@@ -96,7 +132,7 @@ static int conclude(struct import *im, bool is_fine)
     if (!is_fine || im->wrong[0] != '\0') {
         bool is_agent = im->puts.wrong[0] != '\0';
         return command_fail("%s, line %llu: %s; %llu %s put before", im->name,
-                            (unsigned long long)(is_agent ? im->puts.wrong_line : im->in->number), is_agent ? im->puts.wrong : im->wrong, done,
+                            (unsigned long long)(is_agent ? im->puts.wrong_line : im->line), is_agent ? im->puts.wrong : im->wrong, done,
                             entries_were(done));
     }
     show_progress(im, true);
@@ -154,11 +190,11 @@ static const struct flag flags[] = {
 
 const struct command command_kv_import = {
     .name = "kv import",
-    .summary = "put entries from JSON lines",
+    .summary = "put entries from JSON lines or an export of Consul",
     .usage = "kv import [flags] [FILE|-]",
     .text = "  Writes an entry for each line of FILE or standard input: {\"key\":\"…\",\"value\":\"BASE64\",\"ttl_s\":60}, as kv export\n"
             "  prints them. ttl_s is optional; expires_ms, in milliseconds since 1970, takes precedence. Entries of services are left\n"
-            "  out. The import stops at the first wrong line and names it.\n\n"
+            "  out. It also reads the array that `consul kv export` writes. The import stops at the first wrong line and names it.\n\n"
             "    hearsay kv import --copies 2 sessions.jsonl\n",
     .flags = flags,
     .most = 1,

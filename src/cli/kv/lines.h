@@ -12,6 +12,7 @@
 #include <jansson.h>
 
 #define LINE_FORM "{\"key\":\"…\",\"value\":\"BASE64\"}" /* for errors */
+#define LINE_UTF16 "this looks like UTF-16 without a byte-order mark; save it as UTF-8"
 
 struct line {
     struct hearsay_bytes key, value;
@@ -26,6 +27,8 @@ const char *line_read(struct line *line, const json_t *object, uint64_t now_ms);
 /* Likewise from text, which the line also borrows. The caller releases *object, which may be NULL. The key is empty for a blank line, and
  * for a backup's lines without a value. */
 const char *line_parse(struct line *line, json_t **object, const char *text, size_t size, bool is_backup);
+/* JSON begins with ASCII, so in UTF-16 one of its first two bytes is a NUL. */
+bool line_is_utf16(const char *text, size_t size);
 /* Is this a backup's first or last line or a comment, and not an entry that has lost its value? */
 bool line_is_frame(json_t *object);
 /* Covers what the line means and not its text, so it survives an editor or `jq -c`. A backup has the sum of these. */

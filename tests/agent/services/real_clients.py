@@ -151,12 +151,10 @@ def traefik_follows_its_keys_with_a_token_for_their_directory(stage: Stage) -> N
     assert [entry["key"].split("/")[0] for entry in exported] == ["traefik"] * 3
 
 
-def the_advice_for_an_export_of_consul_works(stage: Stage) -> None:
-    def import_as_advised(export: str) -> subprocess.CompletedProcess:
+def an_export_of_consul_is_imported(stage: Stage) -> None:
+    def import_text(export: str) -> subprocess.CompletedProcess:
         (stage.work / "export").write_text(export)
-        advice = re.search("`(jq .*)`", a.call("kv import", str(stage.work / "export")).stderr)[1]
-        subprocess.run(f"{advice} export >lines", shell=True, cwd=stage.work, check=True)
-        return a.call("kv import", str(stage.work / "lines"))
+        return a.call("kv import", str(stage.work / "export"))
 
     a = Agent(stage, "a", 1, "--consul-addr", "127.0.0.1:8510").start()
     spawn(stage, PEERS / "bin/consul", "agent", "-dev", "-node=n1", "-hcl=disable_update_check=true")
@@ -166,11 +164,11 @@ def the_advice_for_an_export_of_consul_works(stage: Stage) -> None:
 
     export = consul("kv", "export")
     for form in export, json.dumps(json.loads(export)):
-        assert import_as_advised(form).returncode == 0
+        assert import_text(form).returncode == 0
         assert consul("kv", "export", "-http-addr=127.0.0.1:8510") == export
 
     consul("kv", "put", "-flags=3304740253564472344", "shop/lock", "")
-    refused = import_as_advised(consul("kv", "export"))
+    refused = import_text(consul("kv", "export"))
     assert refused.returncode == 1 and "flags must be 0" in refused.stderr and "shop/lock" not in a.run("kv list"), refused
 
 
@@ -312,7 +310,7 @@ for variable in [name for name in os.environ if name.lower().endswith("_proxy")]
 build_network()
 play([a_canary_gets_little_although_getaddrinfo_prefers_it, haproxy_gives_the_canary_one_percent,
       a_client_of_passing_instances_gets_the_standby_after_warnings, traefik_ignores_weights_and_standbys_as_the_manual_says,
-      traefik_follows_its_keys_with_a_token_for_their_directory, the_advice_for_an_export_of_consul_works,
+      traefik_follows_its_keys_with_a_token_for_their_directory, an_export_of_consul_is_imported,
       a_handler_drops_a_dead_server_although_the_disk_is_full, a_seed_that_has_left_waits_for_its_servers_but_not_for_ever,
       a_seed_without_a_data_directory_waits_for_its_servers, a_seed_that_joins_itself_waits_for_its_servers,
       a_seed_that_remembers_nothing_gets_its_keys_and_servers_even_after_a_leave, a_handler_drops_a_dead_server_during_a_large_import])

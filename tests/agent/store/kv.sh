@@ -70,7 +70,7 @@ kv import - <"$work/many" | grep -qx '5000 entries imported' || fail "import fro
 sed 's/"eA=="/"eQ=="/; s/$/ /' "$work/many" | tr '\n' '\r' | iconv -t UTF-16 >"$work/edited" # as editors and shells elsewhere save it
 kv import "$work/edited" | grep -qx '5000 entries imported' && has n/5000 y || fail "import of an edited file"
 iconv -t UTF-16LE "$work/many" >"$work/edited" # without a byte-order mark
-wrong 1 "line 1: a NUL byte, so this is no text; save it as UTF-8" kv import "$work/edited"
+wrong 1 "line 1: this looks like UTF-16 without a byte-order mark; save it as UTF-8" kv import "$work/edited"
 echo '{"key":"n/1","key_base64":null,"value":"eQ==","ttl_s":null,"expires_ms":4102444800000.0,"writer":null,"written_ms":1.0}' |
     kv import - | grep -q '^1 entr' || fail "import of a row from a table"
 kv import "$work/many" >"$work/out" || fail "import again"
@@ -111,7 +111,7 @@ bad '{"key":"k","value":"eA==","ttl_s":-1}' 'ttl_s must be a number of seconds a
 bad '{"key":"k","value":"eA==","ttl":60}' 'the field "ttl" is unknown; a time to live is "ttl_s", in seconds'
 bad '{"key":"k","value":"eA==","colour":"red"}' 'the field "colour" is unknown; known are .*'
 bad '{"key":"k","value":"eA==","expires_ms":"soon"}' 'expires_ms must be a moment, in milliseconds since 1970'
-bad '[' 'this begins an array; write one object on each line, .*'
+bad '[1]' 'an item of the array is not a JSON object'
 bad 'nonsense' '.*'
 bad "{\"key\":\"k\",\"value\":\"$(head -c 1500000 /dev/zero | tr '\0' A)\"}" 'the value has more than 1 MiB'
 wrong 1 'cannot read /nonexistent: No such file' kv import /nonexistent
