@@ -6,12 +6,11 @@
 import json
 import os
 import signal
-import subprocess
 import sys
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from batch_cluster import Cluster, Command
-from stage import PATIENCE_S, Agent, play_side_by_side, within
+from stage import Agent, play_side_by_side, within
 
 ANOTHER_RUN = "nobody was asked, because another run of 'deploy' goes on"
 
@@ -127,14 +126,16 @@ def a_hangup_tells_where_it_stands_unless_it_is_ignored(stage):
 
 def a_closed_pipe_moves_the_summary_to_standard_error(stage):
     cluster = Cluster(stage, ["a", "b"])
-    reader, writer = os.pipe()
-    with subprocess.Popen(deploy(cluster.asker), stdout=writer, stderr=subprocess.PIPE, text=True) as command:
-        within("a runs", cluster.asked)
-        os.close(reader)
-        os.close(writer)
-        cluster.release("a")
-        said = command.communicate(timeout=PATIENCE_S)[1]
-    assert command.returncode == -signal.SIGPIPE and "Done: a\nNot asked (untouched): b\n" in said and cluster.asked() == ["a"], said
+    pipe = stage.work / "pipe"
+    os.mkfifo(pipe)
+    reader = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
+    command = Command(stage, ["sh", "-c", f'exec "$@" >{pipe}', "sh", *deploy(cluster.asker)])
+    within("a runs", cluster.asked)
+
+    os.close(reader)
+    cluster.release("a")
+    assert command.wait() == -signal.SIGPIPE and "Done: a\nNot asked (untouched): b\n" in command.said(), command.said()
+    assert cluster.asked() == ["a"]
 
 
 play_side_by_side([members_that_are_left_out_are_named, members_that_come_meanwhile_fail_it, only_handlers_that_name_the_query_run,
