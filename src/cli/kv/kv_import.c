@@ -71,7 +71,8 @@ static bool take_line(struct import *im, const char *text, size_t size)
     json_t *object;
     im->line = im->in->number;
 
-    bool is_fine = take_entry(im, &line, line_parse(&line, &object, text, size, im->is_backup));
+    const char *wrong = line_parse(&line, &object, text, size, im->is_backup);
+    bool is_fine = take_entry(im, &line, wrong);
     json_decref(object);
     return is_fine;
 }
@@ -84,8 +85,9 @@ static bool take_array(struct import *im, const char *text, size_t size)
     bool is_fine = true;
     for (json_t *object; is_fine && (object = array_next(&array)) != nullptr; json_decref(object)) {
         struct line line;
+        const char *wrong = line_read(&line, object, clock_unix_ms());
         im->line = array.line;
-        is_fine = take_entry(im, &line, line_read(&line, object, clock_unix_ms()));
+        is_fine = take_entry(im, &line, wrong);
     }
 
     if (array.problem != nullptr) {

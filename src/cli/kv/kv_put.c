@@ -80,10 +80,12 @@ static int delete_prefix(struct hearsay_bytes prefix)
         return command_fail("keys that begin with " HEARSAY_SERVICE_PREFIX " are written by services: use hearsay service deregister");
     }
 
+    if (!read_flags(prefix) || !kv_await_complete(timeout_ms, "nothing was deleted", &(bool){false})) {
+        return EXIT_FAILED;
+    }
+
     uint64_t deleted;
-    bool is_done = read_flags(prefix) && kv_await_complete(timeout_ms, "nothing was deleted", &(bool){false}) &&
-                   sweep_run(&(struct sweep){.prefix = prefix, .goal = {copy_count, timeout_ms}, .what = "keys with this prefix"}, &deleted);
-    if (!is_done) {
+    if (!sweep_run(&(struct sweep){.prefix = prefix, .goal = {copy_count, timeout_ms}, .what = "keys with this prefix"}, &deleted)) {
         return EXIT_FAILED;
     }
 
