@@ -173,6 +173,21 @@ def a_resumed_stream_gets_no_event_that_an_earlier_agent_has_rejected(stage: Sta
     assert b"events-missed" in texts and b"forged" not in texts, texts
 
 
+def a_stream_that_resumes_while_an_event_is_sent_waits_for_its_verdict(stage: Stage) -> None:
+    [a] = cluster(stage, HOOK, HANDLER, senders=0)
+    sender, stream = send(stage, RPC, HANDSHAKE), send(stage, RPC, HANDSHAKE)
+    for client in sender, stream:
+        read_until(client, b"Seq")
+
+    a.freeze()  # so it reads both requests in one turn of its loop
+    sender.sendall(rpc("event-large", Name="tx", Payload="first"))
+    stream.sendall(rpc("stream", Type="user", After=[]))
+    a.thaw()
+    Path("go").touch()
+    fire(a, "tx", "last")
+    assert texts_in(read_until(stream, b"last")) == [b"first", b"last"]
+
+
 def events_beyond_the_limit_count_as_missed(stage: Stage) -> None:
     a, b = cluster(stage, HOOK, HANDLER)
     fire(b, "tx", *map(str, range(1, 20)), size=1 << 20)
@@ -196,4 +211,4 @@ play_side_by_side([
     a_crash_asks_the_hook_again, a_hook_that_the_stop_kills_has_rejected_nothing, a_stored_journal_has_its_events_validated,
     a_reload_leaves_waiting_events_to_the_new_hook, streams_leave_a_rejected_event_out,
     a_resumed_stream_gets_no_event_that_an_earlier_agent_has_rejected, events_beyond_the_limit_count_as_missed,
-    an_event_whose_hook_can_never_start_counts_as_missed])
+    a_stream_that_resumes_while_an_event_is_sent_waits_for_its_verdict, an_event_whose_hook_can_never_start_counts_as_missed])
