@@ -14,8 +14,11 @@
 #define SERVICE_SELECTOR "service:"
 #define KV_SELECTOR "kv:"
 
+constexpr uint64_t PAUSE_FIRST_MS = 2000;
+constexpr uint64_t PAUSE_MOST_MS = 300000;
+
 static const struct hearsay_problem_kind watch_failed = {
-    "watch-failed", HEARSAY_WARNING, false, "Read the script's output in that agent's log. It runs again at the next change or restart."};
+    "watch-failed", HEARSAY_WARNING, false, "Read the script's output in that agent's log. The agent repeats the run until it succeeds."};
 
 /* ---- life ---- */
 
@@ -58,6 +61,7 @@ void watcher_destroy_all(struct watcher *w)
         watcher_drop_draft(w);
         json_decref(w->told);
         json_decref(w->queued);
+        json_decref(w->applied);
         free(w->selector);
         free(w);
     }
@@ -91,19 +95,51 @@ void watcher_warn_of_typo(const struct watcher *w)
     }
 }
 
-/* ---- failures: a state may never run again, so one failure can leave a stale file for ever ---- */
+/* ---- failures: the state may never change again, so without a repeat one failure could leave a stale file for ever ---- */
 
-void watcher_note_result(struct handler *r, const struct errand *e, const char *failure)
+static bool has_failed(const struct watcher *w)
+{
+    return w->failure[0] != '\0';
+}
+
+/* `told` is still the state before the failed run, because only the next draft updates it. */
+static void note_failure(struct watcher *w, const char *failure, uint64_t now_ms)
+{
+    if (!has_failed(w)) {
+        w->applied = json_incref(w->told);
+    }
+    snprintf(w->failure, sizeof w->failure, "%.*s", (int)strcspn(failure, ":"), failure); /* the output may contain secrets */
+
+    uint64_t pause_ms = w->is_repeat ? 2 * w->pause_ms : PAUSE_FIRST_MS;
+    w->pause_ms = pause_ms < PAUSE_MOST_MS ? pause_ms : PAUSE_MOST_MS;
+    w->repeat_at = now_ms + w->pause_ms;
+}
+
+bool watcher_note_result(struct handler *r, const struct errand *e, const char *failure)
 {
     struct watcher *w = r->watchers;
     while (w != NULL && w->errand != e) {
         w = w->next;
     }
 
-    if (w != NULL) {
-        failure = failure == NULL ? "" : failure;
-        snprintf(w->failure, sizeof w->failure, "%.*s", (int)strcspn(failure, ":"), failure); /* the output may contain secrets */
+    if (w == NULL) {
+        return false;
     }
+
+    if (failure != NULL) {
+        note_failure(w, failure, uv_now(r->h->loop));
+    } else {
+        json_decref(w->applied);
+        w->applied = NULL;
+        w->failure[0] = '\0';
+    }
+    return w->is_repeat;
+}
+
+bool watcher_awaits_repeat(const struct watcher *w)
+{
+    bool is_queued = w->errand != NULL && !w->errand->is_taken;
+    return has_failed(w) && !is_queued && !w->was_too_large;
 }
 
 void watcher_report_failures(const struct handlers *h)
@@ -113,7 +149,7 @@ void watcher_report_failures(const struct handlers *h)
     for (const struct handler *r = h->first; r != NULL; r = r->next) {
         bool is_failing = r->failing[0] != '\0'; /* that problem says it already */
         for (const struct watcher *w = r->watchers; w != NULL && !is_failing; w = w->next) {
-            if (w->failure[0] != '\0' && count++ == 0) {
+            if (has_failed(w) && count++ == 0) {
                 first = w;
             }
         }
@@ -153,12 +189,19 @@ bool watcher_is_draft_outdated(const struct watcher *w)
     return w->errand != NULL && w->errand->is_taken;
 }
 
+/* A failed script may have applied all of its changes, some, or none. So the next run lists what differs from its state, and also what
+ * differs from that of the last good run. */
+static json_t *last_good_rows(const struct watcher *w)
+{
+    return has_failed(w) ? w->applied : w->told;
+}
+
 void watcher_begin_draft(struct watcher *w)
 {
     note_start(w);
     w->draft.rows = must(json_object());
     json_open(&w->draft.input,
-              FIELDS(field_str(w->is_of_service ? "service" : "prefix", w->subject), field_bool("first", w->told == NULL)));
+              FIELDS(field_str(w->is_of_service ? "service" : "prefix", w->subject), field_bool("first", last_good_rows(w) == NULL)));
     json_key(&w->draft.input, w->is_of_service ? "services" : "entries", "[");
 }
 
@@ -177,22 +220,27 @@ void watcher_add_row(struct watcher *w, const struct field *name, uint64_t diges
     json_int_t number = (json_int_t)(digest >> 1);
     json_object_set_new_nocheck(w->draft.rows, key.data, json_integer(number));
 
-    const json_t *known = json_object_get(w->told, key.data);
-    if (known == NULL) {
+    const json_t *known = json_object_get(w->told, key.data), *good = json_object_get(last_good_rows(w), key.data);
+    w->draft.has_news |= known == NULL || json_integer_value(known) != number;
+    if (known == NULL || good == NULL) {
         add_change(&w->draft.changes, "added", key.data);
-    } else if (json_integer_value(known) != number) {
+    } else if (json_integer_value(known) != number || json_integer_value(good) != number) {
         add_change(&w->draft.changes, "changed", key.data);
     }
     text_deinit(&key);
 }
 
-static void add_removed_rows(struct watcher *w)
+/* Lists those of `rows` that neither the draft nor `except` has. Returns whether there are any. */
+static bool add_removed_rows(struct watcher_draft *draft, json_t *rows, const json_t *except)
 {
-    for (void *at = json_object_iter(w->told); at != NULL; at = json_object_iter_next(w->told, at)) {
-        if (json_object_get(w->draft.rows, json_object_iter_key(at)) == NULL) {
-            add_change(&w->draft.changes, "removed", json_object_iter_key(at));
+    size_t before = draft->changes.size;
+    for (void *at = json_object_iter(rows); at != NULL; at = json_object_iter_next(rows, at)) {
+        const char *name = json_object_iter_key(at);
+        if (json_object_get(draft->rows, name) == NULL && json_object_get(except, name) == NULL) {
+            add_change(&draft->changes, "removed", name);
         }
     }
+    return draft->changes.size > before;
 }
 
 static struct errand *create_run(const struct handler *r, const struct watcher *w)
@@ -227,8 +275,12 @@ static struct errand *hand_over_draft(const struct handler *r, struct watcher *w
 struct errand *watcher_end_draft(const struct handler *r, struct watcher *w)
 {
     struct errand *fresh = NULL;
-    add_removed_rows(w);
-    if (w->told == NULL || w->draft.changes.size > 0 || w->was_too_large) { /* only a good run ends that problem */
+    w->draft.has_news |= add_removed_rows(&w->draft, w->told, NULL);
+    (void)add_removed_rows(&w->draft, w->applied, w->told);
+
+    bool is_new = w->told == NULL || w->draft.has_news || w->was_too_large; /* only a good run ends that problem */
+    if (is_new || (has_failed(w) && w->repeat_at <= uv_now(r->h->loop))) {
+        w->is_repeat = !is_new;
         fresh = hand_over_draft(r, w);
     } else if (w->errand != NULL) { /* the changes that wait have been undone */
         w->errand->is_void = true;
