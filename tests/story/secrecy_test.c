@@ -4,6 +4,7 @@
  */
 #include "lib/story.h"
 
+#include <hearsay/problems.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -70,6 +71,52 @@ STORY(the_wrong_key_sees_nobody_and_is_counted)
     expect_agree_within(c, seconds(5), from_to(1, 3));
     expect_agree_within(c, 0, n4);
     expect(c, counters_of(c, n1)->drop_cipher > 0, "n1 counts what no key opens");
+}
+
+static void send_garbage(struct story *c, struct hearsay_address from, const char *bytes, size_t size)
+{
+    hearsay_receive_packet(host_of(c, n1)->node, host_now(host_of(c, n1)), &from, bytes, size);
+    host_drain(host_of(c, n1));
+}
+
+static unsigned blames_of_n1(struct story *c)
+{
+    unsigned count = 0;
+    const struct hearsay_problems *list = hearsay_node_problems(host_of(c, n1)->node);
+    for (const struct hearsay_problem *p = nullptr; (p = hearsay_problems_next(list, p)) != nullptr;) {
+        count += strncmp(p->kind->id, "wrong-", strlen("wrong-")) == 0;
+    }
+    return count;
+}
+
+static void all_have_one_key_and_diagnosis(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    all_have_one_key(c, options, number);
+    options->diagnosis = 1;
+}
+
+STORY(a_stray_datagram_is_not_blamed_on_a_key_unless_it_has_a_label_or_a_known_sender)
+{
+    static const char labelled[40] = "\xf4\x04prod\x01";
+    start_with(c, 3, all_have_one_key_and_diagnosis);
+
+    char stray[40] = {0, 0x81};
+    for (unsigned first = 0; first < 256; first++, advance(c, seconds(5))) {
+        stray[0] = (char)first;
+        struct hearsay_address outside = {.bytes = {192, 0, 2, (uint8_t)first}, .size = 4, .port = 7946};
+        struct hearsay_address beside_n3 = world_address(host_of(c, n3)->place);
+        beside_n3.port = 53;
+        send_garbage(c, outside, stray, sizeof stray);
+        send_garbage(c, beside_n3, stray, sizeof stray);
+        expect(c, blames_of_n1(c) == 0, "a scanner's datagram that begins with %u is not blamed on settings", first);
+    }
+
+    advance(c, seconds(60));
+    stray[0] = 1;
+    send_garbage(c, world_address(host_of(c, n2)->place), stray, sizeof stray);
+    expect(c, blames_of_n1(c) == 1, "the same from a member is");
+    send_garbage(c, (struct hearsay_address){.bytes = {192, 0, 2, 1}, .size = 4, .port = 7946}, labelled, sizeof labelled);
+    expect(c, blames_of_n1(c) == 2, "and so is a stranger's datagram with another label");
 }
 
 STORY(plaintext_is_refused_where_a_key_is_set)
