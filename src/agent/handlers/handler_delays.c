@@ -4,6 +4,7 @@
  * note `handler-busy`, because a hang looks the same as a long deploy.
  */
 #include "agent/handlers/handler.h"
+#include "agent/handlers/watcher.h"
 #include "agent/log/problems.h"
 #include "common/rpc/json.h"
 
@@ -54,6 +55,14 @@ static uint32_t count_kept_waiting(const struct handler *r, uint64_t now)
         if (other->oldest != NULL && holds_up(r, other)) {
             count += other->count;
             is_long |= now - other->oldest->queued_at >= BACKLOG_LATE_MS;
+        }
+    }
+
+    /* A watcher queues nothing while its script runs. All its changes count as one event. */
+    for (const struct watcher *w = r->watchers; w != NULL && !r->is_gone; w = w->next) {
+        if (watcher_is_running(r, w) && w->first_ms != 0) {
+            count++;
+            is_long |= now - w->first_ms >= BACKLOG_LATE_MS;
         }
     }
     return is_long ? count : 0;
