@@ -130,7 +130,9 @@ static void insert(struct tx tx)
 {
     if (count == capacity) {
         capacity = 2 * capacity + 64;
-        must((pool = realloc(pool, capacity * sizeof *pool)) != NULL, "out of memory");
+        struct tx *larger = realloc(pool, capacity * sizeof *pool);
+        must(larger != NULL, "out of memory");
+        pool = larger;
     }
 
     size_t at = find(tx.id);

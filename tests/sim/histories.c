@@ -50,7 +50,7 @@ static const char *program;
 /* All processes share these. */
 static struct totals {
     unsigned long histories, failures, keys, excused_keys;
-} * totals;
+} *totals;
 
 /* ---- nodes ---- */
 

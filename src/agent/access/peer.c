@@ -15,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define NO_USER ((uid_t)-1)
+#define NO_USER ((uid_t) - 1)
 #define USUAL_STAND_IN 65534
 
 /* ---- processes ---- */

@@ -16,7 +16,7 @@ static bool is_filled(const char *path)
     if (file == NULL) {
         return false;
     }
-    setbuf(file, NULL); /* a buffer would keep the secret */
+    setvbuf(file, nullptr, _IONBF, 0); /* a buffer would keep the secret */
     bool has_letter = fscanf(file, " %c", &letter) == 1;
     fclose(file);
     return has_letter;

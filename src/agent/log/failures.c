@@ -9,10 +9,7 @@
 #include <uv.h>
 
 /* Anybody who reaches a port can send a wrong token, so this problem never makes the node unready. */
-#define CLIENTS_FAILING(remedy)                                                                                                            \
-    {                                                                                                                                      \
-        "clients-failing", HEARSAY_WARNING, false, remedy                                                                                  \
-    }
+#define CLIENTS_FAILING(remedy) {"clients-failing", HEARSAY_WARNING, false, remedy}
 
 static const struct sort {
     const char *word, *about; /* no service can have the latter as its name */

@@ -53,6 +53,8 @@ static void put_value(struct writer *w, const struct field *field)
     case FIELD_NONE:
     case FIELD_END:
         break;
+    default:
+        break;
     }
 }
 

@@ -11,7 +11,7 @@ struct id_map {
     struct id_map_cell {
         uint32_t id;
         void *object; /* NULL = free */
-    } * cells;
+    } *cells;
     uint32_t capacity, count;
 };
 

@@ -21,7 +21,7 @@ struct forgotten {
         uint32_t incarnation; /* the last that we know; 0 = unknown */
         bool is_pruned;
         bool has_left;
-    } * list; /* ordered by hash */
+    } *list; /* ordered by hash */
     uint32_t count, capacity;
 };
 

@@ -14,7 +14,7 @@ struct trouble_report {
     struct trouble_count {
         uint32_t now, most;     /* nodes that name it at one time */
         double first_s, half_s; /* when the first did, and half of all; half_s 0 = never */
-    } * list;                   /* by node and kind; the owner frees it */
+    } *list;                    /* by node and kind; the owner frees it */
     size_t count;
     const struct cluster *cluster;
 };

@@ -419,7 +419,7 @@ static const char *rotate_with_change(struct change change)
     fflush(stdout);
     dup2(kept, STDOUT_FILENO);
     close(kept);
-    rewind(file);
+    fseek(file, 0, SEEK_SET);
     output[fread(output, 1, sizeof output - 1, file)] = '\0';
     fclose(file);
     return w.hosts[0].code == EXIT_DONE ? output : w.hosts[0].error;
