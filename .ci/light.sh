@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # Checks what ./dev test installs on a new Debian: light.sh before, and later light.sh after.
-# It may add 150 packages and 450 MB, no SSH server, and no service that starts at boot.
+# It may add 150 packages and 650 MB, half of which is Clang. It may add no SSH server, and no service that starts at boot.
 set -eu
 {
     dpkg-query -W -f 'package ${Package} ${Installed-Size}\n'
@@ -15,6 +15,6 @@ awk 'NR == FNR { was_there[$2]; next }
     $1 == "package" { packages++; megabytes += $3 * 1024 / 1e6 }
     $1 == "service" || $2 == "openssh-server" { print "light: unwanted " $1 " " $2; unwanted++ }
     END {
-        printf "light: %d new packages (at most 150), %d MB (at most 450)\n", packages, megabytes
-        exit (unwanted || packages > 150 || megabytes > 450)
+        printf "light: %d new packages (at most 150), %d MB (at most 650)\n", packages, megabytes
+        exit (unwanted || packages > 150 || megabytes > 650)
     }' /tmp/light.before /tmp/light.after
