@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Runs a libuv loop, and thus a node, inside any other event loop. Copy this file into your program. It needs Linux and libuv 1.44.
+ * Runs a libuv loop, and thus a node, inside any other event loop. Copy this file into your program. It needs Linux.
  *
  * Start the node on the field `uv`. Let your event loop watch the field `fd` for reading, level-triggered, and call guest_loop_run whenever
  * it is readable. Call guest_loop_update after you have used the node outside of its callbacks.
@@ -13,10 +13,6 @@
 #include <sys/epoll.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
-
-#if UV_VERSION_HEX < 0x012c00
-#error "before libuv 1.44, uv_backend_timeout does not tell that a new socket has to be registered"
-#endif
 
 struct guest_loop {
     uv_loop_t uv;

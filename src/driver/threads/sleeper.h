@@ -23,15 +23,13 @@ struct sleeper {
     uint64_t wanted_until_ms;
 };
 
-/* Where this is false, the loop runs as usual, and sleeper_hold always fails. */
-bool sleeper_is_supported(void);
-
 void sleeper_init(struct sleeper *s, uv_loop_t *loop);
 void sleeper_deinit(struct sleeper *s);
 
 /* Runs the loop until it has no active handles and requests left. */
 void sleeper_run(struct sleeper *s);
-/* On the loop's thread: lets sleeper_hold succeed, until sleeper_refuse or until nobody has tried it for 10 s. */
+/* On the loop's thread: lets sleeper_hold succeed, until sleeper_refuse or until nobody has tried it for 10 s.
+ * It does nothing on a system that cannot poll a loop. */
 void sleeper_allow(struct sleeper *s);
 void sleeper_refuse(struct sleeper *s);
 
