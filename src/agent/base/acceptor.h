@@ -15,7 +15,7 @@ struct acceptor;
 typedef void (*acceptor_take)(void *user, int fd, const struct sockaddr_storage *from);
 
 /* Listens at *place, and stores the bound address there. Accepts nothing before acceptor_resume. Returns NULL with errno. */
-struct acceptor *acceptor_open(uv_loop_t *loop, struct sockaddr_storage *place, int backlog, acceptor_take take, void *user);
+[[nodiscard]] struct acceptor *acceptor_open(uv_loop_t *loop, struct sockaddr_storage *place, int backlog, acceptor_take take, void *user);
 void acceptor_resume(struct acceptor *a);
 /* For costly handshakes: it takes few connections in each turn, and each only with its first bytes or after 3 s. */
 void acceptor_pace(struct acceptor *a);

@@ -14,6 +14,6 @@ struct target {
 };
 
 /* False when it is malformed, or without memory. */
-bool target_read(struct target *target, const char *raw);
+[[nodiscard]] bool target_read(struct target *target, const char *raw);
 
 #endif

@@ -19,7 +19,7 @@ struct tls_pair {
 
 /* Reads two PEM files, however an editor saved them. NULL with one line in error that names the file, what is wrong with it and what to
  * do. The caller holds the pair. */
-struct tls_pair *tls_read(const char *certificate, const char *key, char *error, size_t size);
+[[nodiscard]] struct tls_pair *tls_read(const char *certificate, const char *key, char *error, size_t size);
 /* Gives the pair to a session before its handshake, and returns it with one more holder. */
 struct tls_pair *tls_serve(struct tls_pair *pair, gnutls_session_t session);
 /* NULL is fine. */

@@ -37,7 +37,8 @@ json_t *document_load_request(const void *text, size_t length, size_t flags, jso
 /* flags are jansson's. False with a line in error. */
 bool document_read(struct document *d, const char *path, size_t most, size_t flags, char *error, size_t size);
 /* The same for text that is there already and has a NUL beyond length; name is for error lines. */
-bool document_parse(struct document *d, const char *name, const char *text, size_t length, size_t flags, char *error, size_t size);
+[[nodiscard]] bool document_parse(struct document *d, const char *name, const char *text, size_t length, size_t flags, char *error,
+                                  size_t size);
 /* What is wrong with a text that jansson refused, and how to mend it; without its place. */
 void document_explain(const char *text, size_t length, const json_error_t *problem, char *out, size_t size);
 /* What a file says may stand in an error: it must not break the line or speak to the terminal. */

@@ -22,7 +22,7 @@ const char *secret_path(const char *value);
 bool secret_lacks_at_sign(const char *value);
 /* The secret that value is or names, to be wiped and freed with secret_forget. An empty value is an empty secret, an empty file is a
  * mistake. what is for error lines. NULL with a line in error. */
-char *secret_read(const char *value, enum secret_form form, const char *what, char *error, size_t size);
+[[nodiscard]] char *secret_read(const char *value, enum secret_form form, const char *what, char *error, size_t size);
 void secret_forget(char *secret);
 
 /* `docker run --env-file` passes the quotes around a value on. */

@@ -11,7 +11,7 @@
 struct item_host;
 
 /* Sets uv->items if the options name a folder. False with a line in error. */
-bool item_host_open(struct hearsay_uv *uv, const struct hearsay_uv_options *options, char *error, size_t size);
+[[nodiscard]] bool item_host_open(struct hearsay_uv *uv, const struct hearsay_uv_options *options, char *error, size_t size);
 void item_host_start(struct item_host *h);
 /* True if the event was for the host. */
 bool item_host_on_event(struct item_host *h, const struct hearsay_event *event);

@@ -24,7 +24,7 @@ void item_list_deinit(struct item_list *l);
 struct item_record *item_list_find(const struct item_list *l, const char *id);
 struct item_record *item_list_find_start(const struct item_list *l, const char *digits);
 /* The record of this item; a new one is DROPPED. NULL if there is no room. */
-struct item_record *item_list_enter(struct item_list *l, const struct manifest *m);
+[[nodiscard]] struct item_record *item_list_enter(struct item_list *l, const struct manifest *m);
 
 /* What a version means for an older one of its name. */
 enum item_effect {

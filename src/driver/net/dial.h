@@ -17,7 +17,7 @@ typedef void (*dial_done)(void *user, int fd, const char *error);
 
 /* host: a name or an address. done is called once, later, on the loop, unless dial_forget comes first. There is no time limit but the
  * system's. NULL when out of memory. */
-struct dial *dial_start(uv_loop_t *loop, const char *host, uint16_t port, dial_done done, void *user);
+[[nodiscard]] struct dial *dial_start(uv_loop_t *loop, const char *host, uint16_t port, dial_done done, void *user);
 void dial_forget(struct dial *dial);
 
 #endif

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
  * The tape: every input of a node in a file, and what came out of it, so that replay.c can live the same life again. It keeps no
- * keys: packets stand on it as they were received, and the key of a wish is sealed with the first key of the options, as its query is on the
- * wire (in clear where all of that is).
+ * keys: packets stand on it as they were received, and the key of a wish is sealed with the first key of the options, as its query is on
+ * the wire (in clear where all of that is).
  *
- * Format: "hearsay-tape", a version byte, then records: one byte of kind and its fields. The kinds are the inputs of inputs.h, and those below.
- * Numbers are LEB128; bytes and texts are a number, 0 for NULL and else one more than their size, and the bytes; an address is its size (one
- * byte), its bytes, its port; a list is the number of its items and what each consists of; a key is bytes, which are 12 of nonce and the
- * sealed key. Each input begins with `when`: microseconds since the last `when`.
+ * Format: "hearsay-tape", a version byte, then records: one byte of kind and its fields. The kinds are the inputs of inputs.h, and those
+ * below. Numbers are LEB128; bytes and texts are a number, 0 for NULL and else one more than their size, and the bytes; an address is its
+ * size (one byte), its bytes, its port; a list is the number of its items and what each consists of; a key is bytes, which are 12 of nonce
+ * and the sealed key. Each input begins with `when`: microseconds since the last `when`.
  */
 #ifndef HEARSAY_DRIVER_TAPE_H
 #define HEARSAY_DRIVER_TAPE_H
@@ -36,7 +36,7 @@ struct hearsay_cipher tape_cipher(struct hearsay_cipher *inner, void (*nonce)(vo
 struct tape;
 
 /* An earlier tape is renamed to PATH.1, and replaces the one before it. NULL on failure, with errno set. */
-struct tape *tape_open(const char *path);
+[[nodiscard]] struct tape *tape_open(const char *path);
 /* The errno of the last write to the file, or 0. tape may be NULL. */
 int tape_error(const struct tape *tape);
 /* tape_close calls on_incomplete if the file lacks its end. */

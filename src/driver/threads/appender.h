@@ -12,9 +12,9 @@
 struct appender;
 
 /* Takes over fd; the standard streams are never closed. Returns NULL with errno, and then leaves fd open. */
-struct appender *appender_open(int fd);
+[[nodiscard]] struct appender *appender_open(int fd);
 /* Returns false if memory is out. */
-bool appender_put(struct appender *a, const void *data, size_t size);
+[[nodiscard]] bool appender_put(struct appender *a, const void *data, size_t size);
 /* Bytes that are not written yet. */
 size_t appender_waiting(struct appender *a);
 /* The errno of the last write, or 0. */
