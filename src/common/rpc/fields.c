@@ -17,7 +17,7 @@ static inline void put_name(struct writer *w, const struct field *field)
 
 static void put_value(struct writer *w, const struct field *field)
 {
-    switch (field->kind) {
+    switch ((enum field_kind)field->kind) {
     case FIELD_UINT:
         msgpack_put_uint(w, field->number);
         break;
@@ -52,8 +52,6 @@ static void put_value(struct writer *w, const struct field *field)
     case FIELD_JSON:
     case FIELD_NONE:
     case FIELD_END:
-        break;
-    default:
         break;
     }
 }
