@@ -5,10 +5,9 @@
 # shellcheck source=tests/lib/stage.sh
 . "$(dirname "$0")/../lib/stage.sh"
 cd "$work" || exit 1
-mkdir -p packaging include/hearsay src/core/small src/driver/part
+mkdir -p packaging include/hearsay src/core src/driver/part
 cp "$1/packaging/amalgamate.sh" packaging
 echo 'int hearsay_sum(int (*each)(void));' >include/hearsay/hearsay.h
-echo 'core/nothing/' >src/core/small/left_out.txt
 touch src/driver/meson.build src/driver/driver.c src/driver/part/part.c
 
 write_source() { # NAME NUMBER
@@ -54,7 +53,7 @@ write_source first 1
 write_source second 10
 echo 'int main(void) { return first_sum() != 4 || second_sum() != 40; }' >>src/core/second.c
 
-act 'the amalgamation is written' packaging/amalgamate.sh --small "$work/out"
+act 'the amalgamation is written' packaging/amalgamate.sh "$work/out"
 act 'it compiles' cc -std=c23 -Wall -Wextra -Werror -c out/hearsay.c
 nm -g --defined-only hearsay.o | grep -Ev ' (hearsay_.*|main)$' && fail 'the linker sees names without hearsay_'
 act 'it links' cc hearsay.o -o program
