@@ -53,8 +53,7 @@ static void attacks(void)
                                         "\001a\xc0\x0c",
                                         "\xc0\x00",
                                         "\xff\xff",
-                                        "\x41"
-                                        "a",
+                                        "\101a",
                                         "\077aaa"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         uint8_t room[64] = {0, 1, 0, 0, 0, 1};

@@ -73,7 +73,7 @@ static void after_a_cut_a_few_lost_probes_bury_nobody_but_many_do(void **state)
 
 /* ---- the node's own link ---- */
 
-#define LINK_MOVES (OWN_LINK_STATES * OWN_LINK_INPUTS)
+#define LINK_MOVES ((unsigned)OWN_LINK_STATES * OWN_LINK_INPUTS)
 
 struct link_move {
     enum own_link from;

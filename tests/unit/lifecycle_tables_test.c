@@ -11,7 +11,7 @@
 
 /* ---- transitions ---- */
 
-#define MOVES (PHASE_COUNT * PHASE_INPUTS)
+#define MOVES ((unsigned)PHASE_COUNT * PHASE_INPUTS)
 
 struct move {
     enum phase from;

@@ -95,7 +95,7 @@ static double binomial(uint32_t n, uint32_t k, double p)
 static void pull_is_its_markov_chain(void **state)
 {
     (void)state;
-    enum { N = 40 };
+    constexpr int N = 40;
     double now[N + 1] = {0, 1}, mean = 0;
     for (int round = 0; now[N] < 1 - 1e-12 && round < 1000; round++) {
         double next[N + 1] = {0};

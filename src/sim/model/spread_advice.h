@@ -91,7 +91,7 @@ static inline double spread_need_loss(const struct spread_need *need)
 }
 
 /* Gossip spreads an entry for about so many rounds, but at least until its epoch is sealed. */
-enum { SPREAD_SEALED_S = 3 };
+constexpr int SPREAD_SEALED_S = 3;
 static inline double spread_advice_hot_rounds(const struct spread_advice *a)
 {
     return a->mode == SPREAD_PUSH ? (double)a->copies / a->fanout + 1 : 24 - 3 * a->fanout;

@@ -10,6 +10,7 @@
 #ifndef HEARSAY_SIM_SPREAD_MODEL_H
 #define HEARSAY_SIM_SPREAD_MODEL_H
 
+#include <hearsay/store.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -19,8 +20,8 @@ enum {
     SPREAD_FANOUT_MAX = 64,
     SPREAD_STOP_MAX = 255,
     SPREAD_CURVE_MAX = 512, /* points of a curve */
-    SPREAD_CURVE_TIMERS = 8 /* points per period with timers; with rounds it is one per round */
 };
+constexpr int SPREAD_CURVE_TIMERS = 8; /* points per period with timers; with rounds it is one per round */
 
 enum spread_mode {
     SPREAD_PUSH,      /* those who know call */
@@ -30,6 +31,12 @@ enum spread_mode {
     SPREAD_BROADCAST, /* the one who knows tells everybody; repeated until acknowledged */
     SPREAD_ALL_TO_ALL /* each node tells all others once, in the round after it hears */
 };
+
+/* The option store_mode lists the modes in the same order. */
+static inline uint32_t spread_store_mode(enum spread_mode mode)
+{
+    return HEARSAY_PUSH + (uint32_t)mode;
+}
 
 /* When a node that knows stops telling. A call is useful when the other did not know; consecutive useless ones are counted. */
 enum spread_stop {
