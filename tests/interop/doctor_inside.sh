@@ -70,8 +70,12 @@ has_line "$work/out" "^note +nobody answers at $net.4:7946" || fail 'an address 
 has_line "$work/out" "$net.4:7946 is pod-4.pods.test" || fail 'the address has no name'
 act 'cannot rotate back' "$HEARSAY" keys rotate "@$work/key"
 
-pod 7
+pod 7 --store
 stray=$pid
+within "p7 answers" "$HEARSAY" status --ready --rpc-addr $net.7
+act 'cannot register' "$HEARSAY" service register --rpc-addr $net.7 shop --port 80
+act 'cannot begin the maintenance' "$HEARSAY" maint --rpc-addr $net.7
+notes worth-a-look '^note +Worth a look: no healthy instance of shop; 1 instance in maintenance on p7' --rpc-addr $net.7
 finds split-brain '^problem +split brain, 2 views: .* \{p7\}' --encrypt "@$work/key" --label blue pair
 kill -9 "$stray"
 

@@ -29,6 +29,8 @@ void diagnosis_of_views(const struct census *c, bool is_split, struct findings *
 bool diagnosis_of_cluster(const struct census *c, struct findings *f);
 /* Adds the problems that the members report themselves. The findings borrow from the result: release it after them. */
 struct problem_set diagnosis_of_reports(const struct census *c, struct findings *f);
+/* Adds what `hearsay status` at the local agent calls worth a look. Call it after the other findings are in. */
+void diagnosis_of_summary(struct findings *f);
 /* Finds the incidents, and gives their remedies to the findings that they explain. The incidents borrow from the result, and that from
  * the census. */
 struct evidence *diagnosis_of_incidents(const struct census *c, struct findings *f, struct incidents *out);

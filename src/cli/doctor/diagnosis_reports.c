@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * The problems that hearsay agents report about themselves, as findings. See diagnosis.h.
+ * What hearsay agents report, as findings: their own problems, and the local agent's summary. See diagnosis.h.
  */
 #include "cli/doctor/diagnosis.h"
 #include "cli/base/plain.h"
+#include "cli/status/inquiry.h"
 #include "cli/status/problem_text.h"
+#include "cli/status/summary.h"
+
+constexpr int SUMMARY_WAIT_MS = 10000;
 
 /* While the views name a failed member, what doctor finds at its address decides. */
 static bool is_in_a_view(const struct census *c, const char *name)
@@ -46,4 +50,21 @@ struct problem_set diagnosis_of_reports(const struct census *c, struct findings 
         one->report = p;
     }
     return set;
+}
+
+/* In a cluster with faults, a round of questions would wait again for the members that doctor has just waited for. */
+void diagnosis_of_summary(struct findings *f)
+{
+    struct client client = {.rpc.fd = -1};
+    enum inquiry_reach reach = findings_serious(f) == 0 ? INQUIRY_CLUSTER : INQUIRY_AGENT;
+    json_t *status = client_reopen(&client, SUMMARY_WAIT_MS) ? inquiry_status(&client, reach) : nullptr;
+    char *summary = status == nullptr ? nullptr : summary_of(&client, status);
+
+    if (summary != nullptr) {
+        findings_add(f, FINDING_NOTE, "worth-a-look", "Run `hearsay status` for the details.", "%s", summary);
+    }
+
+    free(summary);
+    json_decref(status);
+    client_close(&client);
 }

@@ -198,7 +198,7 @@ static bool may_pass(const struct census *c, const struct findings *f)
     return passing > 0 && passing == findings_serious(f);
 }
 
-static int judge(struct census *c, const struct rings *earlier, bool is_last)
+static int judge(struct census *c, const struct rings *earlier, bool has_agent, bool is_last)
 {
     struct findings f = {.count = 0};
     whereabouts_find(c);
@@ -215,6 +215,9 @@ static int judge(struct census *c, const struct rings *earlier, bool is_last)
     if (may_hang && !is_last && earlier->count == 0 && findings_serious(&f) == 0) {
         answer = DOCTOR_AFTER_HEARTBEATS;
     } else if (is_last || !may_pass(c, &f)) {
+        if (has_agent) {
+            diagnosis_of_summary(&f);
+        }
         findings_sort(&f);
         whereabouts_show(c, &f);
         struct incidents incidents;
@@ -242,7 +245,7 @@ static int examine(const struct seeds *seeds, const struct look_rules *rules, st
     seeds_mark(seeds, &census);
     int answer = DOCTOR_BLIND;
     if (census.look_count > 0) {
-        answer = judge(&census, earlier, is_last);
+        answer = judge(&census, earlier, seeds->is_from_agent, is_last);
     } else {
         command_fail("a virtual address cannot be dialled: give the address of a hub");
     }
@@ -292,7 +295,7 @@ const struct command command_doctor = {
             "  what to do next. It does not join the cluster. Each member answers one state sync and three pings. In a cluster of more than 100\n"
             "  members, some are asked for their view and the others are pinged. Exit code 0: healthy, 1: findings, 2: no member could be asked.\n"
             "  A seed that no member advertises, such as a Service, is asked up to 100 times, since it may lead to several members.\n"
-            "  Without seeds it asks the local agent for its addresses, keys and label.\n\n"
+            "  Without seeds it asks the local agent for its addresses, keys and label, and adds what `hearsay status` finds worth a look.\n\n"
             "    hearsay doctor\n"
             "    hearsay doctor --encrypt @cluster.key 10.0.0.1 10.0.0.2\n",
     .flags = flags,

@@ -5,6 +5,7 @@
 #include "cli/status/summary.h"
 
 #include "agent/base/text.h"
+#include "cli/status/inquiry.h"
 #include "cli/status/problem_text.h"
 
 #include <string.h>
@@ -32,7 +33,7 @@ static const char *list_keys(json_t *set, char out[PROBLEM_TEXT])
     return problem_names(names, (long long)json_object_size(set), out);
 }
 
-/* Since nobody reports these as down, all their instances are in maintenance, or have failed only just now. */
+/* Unless service-down names these, all their instances are in maintenance, or have failed only just now. */
 static void say_unserved(struct text *line, const json_t *names)
 {
     json_t *unserved = must(json_object());
@@ -103,15 +104,18 @@ static void say_notes(struct text *line, const json_t *incidents, bool are_over)
     json_decref(by_cause);
 }
 
-void summary_print(const json_t *status, const json_t *names)
+char *summary_of(struct client *client, const json_t *status)
 {
     struct text line = {0};
     size_t suspects = (size_t)json_integer_value(json_object_get(json_object_get(status, "members"), "suspect"));
 
     if (!json_is_true(json_object_get(status, "ready"))) {
         text_puts(&line, "this agent is not ready");
+    } else if (json_array_size(json_object_get(status, "unhealthy_services")) > 0) {
+        json_t *names = inquiry_service_names(client);
+        say_unserved(&line, json_object_get(names, "services"));
+        json_decref(names);
     }
-    say_unserved(&line, names);
     say_notes(&line, json_object_get(status, "incidents"), false);
     say_instances(&line, json_object_get(status, "unhealthy_services"));
     if (suspects > 0) {
@@ -119,10 +123,7 @@ void summary_print(const json_t *status, const json_t *names)
     }
     say_notes(&line, json_object_get(status, "incidents"), true);
 
-    if (line.size == 0) {
-        puts("No problems.");
-    } else {
-        printf("Worth a look: %s.\n", line.data);
-    }
+    char *sentence = line.size == 0 ? nullptr : text_format("Worth a look: %s.", line.data);
     text_deinit(&line);
+    return sentence;
 }

@@ -47,6 +47,8 @@ def the_first_line_sums_up_what_follows(stage: Stage) -> None:
 
     def says(summary: str) -> None:
         within(summary, lambda: first_line(a) == summary and a.call("status").returncode == 0)
+        notes = [one["finding"] for one in json.loads(a.run("doctor", "--format", "json"))["findings"] if one["kind"] == "worth-a-look"]
+        assert (notes or ["No problems."]) == [summary], notes
 
     for one in a, b:
         one.run("service register", "web", "--port", "80", "--ttl", "1h", "--initial", "passing")
