@@ -143,5 +143,5 @@ freeze "$h52"
 within "h52 is suspected" suspects
 thaw "$h52"
 within "the suspicion was denied" why 51 '^h52 (was frozen, and runs again|is well now. It refuted a suspicion)' h52
-within "the denial is recorded" why 51 '  h51 +(refuted the suspicion|answered us before the verdict)' h52
+within "the denial is recorded" why 51 'seen by h51 +(refuted the suspicion|answered us before the verdict)' h52
 exit 0
