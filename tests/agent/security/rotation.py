@@ -119,6 +119,22 @@ def a_new_key_file_heals_a_split_cluster(stage: Stage) -> None:
     hosts[0].sees(hosts[1], "alive")
 
 
+def a_rotation_names_a_host_that_is_rebooting(stage: Stage) -> None:
+    a = Host(stage, 1)
+    b = Host(stage, 2, "--retry-join", a.ip, "--retry-interval", "1s", "--rejoin")
+    await_contact(a, b)
+    b.stop(signal.SIGINT)  # as the packaged service does at a shutdown
+    a.sees(b, "left")
+
+    for flags in ["--keep-old"], ["--ignore-failed"], []:
+        done = a.call("keys rotate", *flags, B)
+        assert done.returncode == 0 and "left member: n2\nwarning: 1 member has left" in done.stderr, done
+
+    b.key_file.write_text(B)
+    await_contact(a, b.start())
+    assert a.call("keys rotate", C).stderr == ""
+
+
 def hub_and_device(stage: Stage) -> tuple[Host, Host]:
     hub = Host(stage, 1, "--profile", "local", "--tag", "hearsay_hub=1")
     device = Host(stage, 2, "--profile", "local", "--advertise", "none", "--retry-join", hub.ip, "--retry-interval", "1s")
@@ -205,4 +221,4 @@ play_side_by_side([three_stages_suit_devices_that_are_never_online_together,
                    a_device_that_has_the_new_key_may_miss_the_switch, only_a_newer_file_brings_a_replaced_key_back,
                    an_outdated_file_does_not_change_the_primary_key, an_old_file_moves_a_host_to_another_cluster_and_back,
                    a_key_in_an_argument_is_never_outdated, the_stored_sample_opens, a_full_list_drops_its_oldest_key,
-                   an_ignored_file_gets_the_advice_to_touch_it, a_new_key_file_heals_a_split_cluster])
+                   an_ignored_file_gets_the_advice_to_touch_it, a_new_key_file_heals_a_split_cluster, a_rotation_names_a_host_that_is_rebooting])
