@@ -13,7 +13,7 @@ enum failure {
     FAILURE_REFUSED,     /* the token or the user lacks a right */
     FAILURE_UNAVAILABLE, /* the agent has no room, or cannot answer yet */
     FAILURE_UNCONFIRMED, /* a write has timed out, or has not reached the disk or enough members */
-    FAILURE_NO_INSTANCE, /* a lookup of a service that is down, or has vanished while it was */
+    FAILURE_NO_INSTANCE, /* a lookup of a service that is down, or has vanished */
     FAILURE_SORTS
 };
 

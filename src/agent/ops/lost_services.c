@@ -5,18 +5,23 @@
 #include "agent/ops/lost_services.h"
 
 #include "agent/log/failures.h"
+#include "agent/services/registry.h"
+#include "common/rpc/json.h"
 
 #include <hearsay/services.h>
 #include <strings.h>
 
 #define REMEMBERED 64
 #define NAME_SIZE 64
+#define NOTES_LISTED 8
+#define LOOKUPS_LEAST 5       /* as for clients-failing */
 #define DOWN_MS 3000          /* as for service-down; a service that stops and then deregisters is down for less */
 #define REMEMBERED_MS 3600000 /* after that, it counts as retired */
 
 static struct lost {
     char name[NAME_SIZE];
-    uint64_t first_down_ms, last_down_ms;
+    uint64_t first_down_ms; /* 0 = it has vanished without being down */
+    uint64_t last_down_ms;  /* or when it vanished */
     struct streak lookups;
 } lost[REMEMBERED];
 static size_t count;
@@ -55,7 +60,7 @@ static struct lost *find_least_wanted(void)
     return least;
 }
 
-static void note_down(const char *name, uint64_t now_ms)
+static struct lost *remember(const char *name)
 {
     struct lost *one = find(bytes_of_string(name));
     if (one == NULL) {
@@ -63,12 +68,40 @@ static void note_down(const char *name, uint64_t now_ms)
             forget(find_least_wanted());
         }
         one = &lost[count++];
-        *one = (struct lost){.first_down_ms = now_ms};
+        *one = (struct lost){};
         snprintf(one->name, sizeof one->name, "%s", name);
     }
+    return one;
+}
 
+static void note_down(const char *name, uint64_t now_ms)
+{
+    struct lost *one = remember(name);
+    one->first_down_ms = one->first_down_ms == 0 ? now_ms : one->first_down_ms;
     one->last_down_ms = now_ms;
     failures_end_service(name); /* service-down reports it */
+}
+
+static bool was_down(const struct lost *one)
+{
+    return one->first_down_ms != 0 && one->last_down_ms - one->first_down_ms >= DOWN_MS;
+}
+
+static bool has_instances(const struct agent *agent, const char *name)
+{
+    return hearsay_services_count(agent->catalog, bytes_of_string(name)).instances > 0;
+}
+
+static void note_vanished(const struct agent *agent, struct words *removed, uint64_t now_ms)
+{
+    for (size_t i = 0; i < removed->count; i++) {
+        struct lost *one = has_instances(agent, removed->at[i]) ? nullptr : remember(removed->at[i]);
+        if (one != nullptr && !was_down(one)) {
+            one->first_down_ms = 0;
+            one->last_down_ms = now_ms;
+        }
+    }
+    lists_free_words(removed);
 }
 
 static bool is_over(const struct agent *agent, const struct lost *one, uint64_t now_ms)
@@ -77,7 +110,7 @@ static bool is_over(const struct agent *agent, const struct lost *one, uint64_t 
     if (counts.instances > 0) {
         return counts.healthy > 0 || counts.maintenance == counts.instances;
     }
-    return one->last_down_ms - one->first_down_ms < DOWN_MS || now_ms - one->last_down_ms > REMEMBERED_MS;
+    return now_ms - one->last_down_ms > REMEMBERED_MS;
 }
 
 void lost_services_check(void *part)
@@ -89,6 +122,9 @@ void lost_services_check(void *part)
     const char *name = hearsay_services_next_down(agent->catalog, NULL);
     for (size_t i = 0; i < REMEMBERED && name != NULL; i++, name = hearsay_services_next_down(agent->catalog, name)) {
         note_down(name, now_ms);
+    }
+    if (agent->registry != nullptr) {
+        note_vanished(agent, &agent->registry->instances.removed, now_ms);
     }
 
     for (size_t i = count; i-- > 0;) {
@@ -107,7 +143,7 @@ static bool note_client(const struct agent *agent, struct lost *one)
     }
 
     streak_add(&one->lookups, now_ms);
-    if (hearsay_services_count(agent->catalog, bytes_of_string(one->name)).instances == 0) {
+    if (was_down(one) && !has_instances(agent, one->name)) {
         failures_report_service(one->name, &one->lookups);
     }
     return true;
@@ -128,4 +164,34 @@ void lost_services_find_watchers(const struct agent *agent, bool (*is_watched)(v
             (void)note_client(agent, one);
         }
     }
+}
+
+static bool is_missed(const struct agent *agent, const struct lost *one, uint64_t now_ms)
+{
+    bool is_asked_for =
+        streak_is_lasting(&one->lookups, LOOKUPS_LEAST) && now_ms - one->lookups.last_ms <= streak_patience_ms(&one->lookups);
+    return is_asked_for && !was_down(one) && !has_instances(agent, one->name);
+}
+
+uint64_t lost_services_list(const struct agent *agent, struct text *items)
+{
+    uint64_t digest = 0;
+    unsigned listed = 0;
+
+    for (const struct lost *one = lost; one < lost + count && listed < NOTES_LISTED; one++) {
+        uint64_t now_ms = clock_ms(agent);
+        if (!is_missed(agent, one, now_ms)) {
+            continue;
+        }
+
+        listed++;
+        digest += bytes_hash(bytes_of_string(one->name), 0);
+        if (items != nullptr) {
+            char *text = text_format("Clients keep asking for the service %s, whose last instance has gone.", one->name);
+            json_item(items,
+                      FIELDS(field_str("text", text), field_uint("age_ms", now_ms - one->last_down_ms), field_str("service", one->name)));
+            free(text);
+        }
+    }
+    return digest;
 }

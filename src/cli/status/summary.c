@@ -76,32 +76,34 @@ static void say_instances(struct text *line, const json_t *instances)
     json_decref(services);
 }
 
-/* One part for each cause, however many incidents have it. */
+/* One part for each cause, however many incidents have it. A note on services names these instead of the members that report it. */
 static void say_notes(struct text *line, const json_t *incidents, bool are_over)
 {
-    json_t *by_cause = must(json_object());
+    json_t *by_heading = must(json_object());
     for (size_t i = 0; i < json_array_size(incidents); i++) {
-        const json_t *incident = json_array_get(incidents, i), *members = json_object_get(incident, "members");
-        const char *cause = PROBLEM_FIELD(incident, "cause");
+        const json_t *incident = json_array_get(incidents, i), *services = json_object_get(incident, "services");
+        const json_t *names = services != nullptr ? services : json_object_get(incident, "members");
         if (json_is_true(json_object_get(incident, "is_over")) != are_over) {
             continue;
         }
 
-        if (json_object_get(by_cause, cause) == NULL) {
-            json_object_set_new_nocheck(by_cause, cause, must(json_object()));
+        const char *joint = json_array_size(names) == 0 ? "" : services != nullptr ? " for " : " on ";
+        char *heading = text_format("%s%s", PROBLEM_FIELD(incident, "cause"), joint);
+        if (json_object_get(by_heading, heading) == NULL) {
+            json_object_set_new_nocheck(by_heading, heading, must(json_object()));
         }
-        for (size_t m = 0; m < json_array_size(members); m++) {
-            const char *name = problem_tame_string(json_array_get(members, m), (char[PROBLEM_TEXT]){0});
-            json_object_set_new_nocheck(json_object_get(by_cause, cause), name, json_null());
+        for (size_t n = 0; n < json_array_size(names); n++) {
+            const char *name = problem_tame_string(json_array_get(names, n), (char[PROBLEM_TEXT]){0});
+            json_object_set_new_nocheck(json_object_get(by_heading, heading), name, json_null());
         }
+        free(heading);
     }
 
-    for (void *at = json_object_iter(by_cause); at != NULL; at = json_object_iter_next(by_cause, at)) {
-        const char *members = list_keys(json_object_iter_value(at), (char[PROBLEM_TEXT]){0});
-        text_printf(next_part(line), "%s%s%s%s", json_object_iter_key(at), members[0] == '\0' ? "" : " on ", members,
-                    are_over ? " (over)" : "");
+    for (void *at = json_object_iter(by_heading); at != NULL; at = json_object_iter_next(by_heading, at)) {
+        const char *names = list_keys(json_object_iter_value(at), (char[PROBLEM_TEXT]){0});
+        text_printf(next_part(line), "%s%s%s", json_object_iter_key(at), names, are_over ? " (over)" : "");
     }
-    json_decref(by_cause);
+    json_decref(by_heading);
 }
 
 char *summary_of(struct client *client, const json_t *status)

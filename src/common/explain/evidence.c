@@ -46,6 +46,7 @@ void evidence_destroy(struct evidence *e)
     }
     for (uint32_t i = 0; i < e->fact_count; i++) {
         free((void *)(uintptr_t)e->facts[i].text);
+        free((void *)(uintptr_t)e->facts[i].service);
     }
 
     table_deinit(&e->by_name);
@@ -96,6 +97,8 @@ void evidence_add(struct evidence *e, struct fact fact)
 
     struct hearsay_bytes text = bytes_of_string(fact.text);
     fact.text = is_common || text.size == 0 || text.size > HEARSAY_PROBLEM_TEXT_MAX ? NULL : copy_of(text);
+    struct hearsay_bytes service = bytes_of_string(fact.service);
+    fact.service = service.size == 0 || service.size > HEARSAY_NAME_MAX ? nullptr : copy_of(service);
 
     fact.next = e->parties[fact.subject].first_fact;
     e->parties[fact.subject].first_fact = e->fact_count;

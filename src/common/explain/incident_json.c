@@ -79,13 +79,15 @@ static void read_removals(struct evidence *e, uint32_t observer, const json_t *l
     }
 }
 
-static void read_notes(struct evidence *e, uint32_t observer, enum fact_kind kind, const json_t *list, int64_t written_ms)
+static void read_notes(struct evidence *e, uint32_t observer, enum cause cause, const json_t *list, int64_t written_ms)
 {
+    enum fact_kind kind = cause == CAUSE_WATCH_FAILED ? FACT_WATCH_FAILED : FACT_NOTE; /* that is a problem since 0.14.0 */
     for (size_t i = 0; i < json_array_size(list) && i < FACTS_MAX; i++) {
         const json_t *one = json_array_get(list, i);
         int64_t since_ms = written_ms - number_of(json_object_get(one, "age_ms"), AGE_MAX_MS);
-        const char *text = text_of(json_object_get(one, "text"));
-        evidence_add(e, (struct fact){kind, observer, observer, since_ms, e->now_ms, 1, 1, .text = text});
+        const char *text = text_of(json_object_get(one, "text")), *service = text_of(json_object_get(one, "service"));
+        evidence_add(e,
+                     (struct fact){kind, observer, observer, since_ms, e->now_ms, 1, 1, .text = text, .cause = cause, .service = service});
     }
 }
 
@@ -133,11 +135,12 @@ void evidence_read(struct evidence *e, const char *member, const json_t *documen
         read_address_book(e, observer, json_object_get(document, "address_book"), written_ms);
     }
 
-    read_notes(e, observer, FACT_ORPHAN, json_object_get(document, "orphaned_scripts"), written_ms);
-    read_notes(e, observer, FACT_WATCH_FAILED, json_object_get(document, "failed_watches"), written_ms); /* of members that run 0.13.0 */
-    read_notes(e, observer, FACT_HANDLER_TIMEOUT, json_object_get(document, "timed_out_handlers"), written_ms);
-    read_notes(e, observer, FACT_HANDLER_FAILED, json_object_get(document, "failed_handlers"), written_ms);
-    read_notes(e, observer, FACT_HANDLER_BUSY, json_object_get(document, "busy_handlers"), written_ms);
+    read_notes(e, observer, CAUSE_SERVICE_VANISHED, json_object_get(document, "vanished_services"), written_ms);
+    read_notes(e, observer, CAUSE_ORPHAN, json_object_get(document, "orphaned_scripts"), written_ms);
+    read_notes(e, observer, CAUSE_WATCH_FAILED, json_object_get(document, "failed_watches"), written_ms); /* of members that run 0.13.0 */
+    read_notes(e, observer, CAUSE_HANDLER_TIMEOUT, json_object_get(document, "timed_out_handlers"), written_ms);
+    read_notes(e, observer, CAUSE_HANDLER_FAILED, json_object_get(document, "failed_handlers"), written_ms);
+    read_notes(e, observer, CAUSE_HANDLER_BUSY, json_object_get(document, "busy_handlers"), written_ms);
     read_refused_leavers(e, json_object_get(document, "refused_leavers"), written_ms);
     read_removals(e, observer, json_object_get(document, "removed"), written_ms);
 
@@ -151,26 +154,43 @@ void evidence_read_bytes(struct evidence *e, const char *member, struct hearsay_
     json_decref(root);
 }
 
+/* Those that the notes of its members are about, each once. */
+static void list_services(const struct evidence *e, const struct incident *incident, struct text *items)
+{
+    json_t *listed = must(json_object());
+    for (const struct fact *f = e->facts; f < e->facts + e->fact_count; f++) {
+        bool is_about = f->service != nullptr && f->cause == incident->cause;
+        if (is_about && incident->roles[f->subject] == ROLE_MEMBER && json_object_get(listed, f->service) == nullptr) {
+            json_object_set_new_nocheck(listed, f->service, json_null());
+            json_item_str(items, f->service);
+        }
+    }
+    json_decref(listed);
+}
+
 void incidents_json(const struct incidents *all, struct text *items)
 {
     static const char *const severities[] = {"note", "warning", "critical"};
     const struct evidence *e = all->evidence;
     for (const struct incident *i = all->at; i < all->at + all->count; i++) {
-        struct text members = {0}, sentence = {0}, remedy = {0};
+        struct text members = {0}, services = {}, sentence = {0}, remedy = {0};
         for (uint32_t p = 0; p < e->party_count; p++) {
             if (i->roles[p] == ROLE_MEMBER) {
                 json_item_str(&members, e->parties[p].name);
             }
         }
 
+        list_services(e, i, &services);
         incident_sentence(e, i, &sentence);
         incident_remedy(e, i, &remedy);
         json_item(items, FIELDS(field_str("cause", causes[i->cause].id), field_str("severity", severities[i->weight]),
                                 field_list("members", &members), field_str_if_any("site", incident_site(e, i)),
-                                field_int("since_ms", i->since_ms), field_bool("is_over", causes[i->cause].is_over),
-                                field_str("text", sentence.data), field_str("proof", i->proof.data), field_str("remedy", remedy.data)));
+                                FIELD_IF(services.size > 0, field_list("services", &services)), field_int("since_ms", i->since_ms),
+                                field_bool("is_over", causes[i->cause].is_over), field_str("text", sentence.data),
+                                field_str("proof", i->proof.data), field_str("remedy", remedy.data)));
 
         text_deinit(&members);
+        text_deinit(&services);
         text_deinit(&sentence);
         text_deinit(&remedy);
     }

@@ -31,16 +31,17 @@ static void find_notes(struct incidents *all, enum cause cause, uint64_t kinds)
 {
     const struct evidence *e = all->evidence;
     for (uint32_t p = 0; p < e->party_count; p++) {
-        struct tally notes = tally_of(e, p, kinds, ANY_TIME);
-        struct incident *incident = notes.facts == 0 ? NULL : incidents_blame(all, cause, p, notes.first_ms);
-        if (incident == NULL) {
-            continue;
-        }
-
-        incident->weight = WEIGHT_NOTE;
+        struct incident *quoting = nullptr;
         EACH_FACT (f, e, p) {
-            if ((kinds >> f->kind & 1) != 0) {
-                incident_quote(e, incident, f);
+            if ((kinds >> f->kind & 1) == 0 || f->cause != cause) {
+                continue;
+            }
+
+            struct incident *unproven = incidents_blame(all, cause, p, f->first_ms);
+            quoting = unproven != nullptr ? unproven : quoting;
+            if (quoting != nullptr) {
+                quoting->weight = WEIGHT_NOTE;
+                incident_quote(e, quoting, f);
             }
         }
     }
@@ -239,12 +240,13 @@ const struct incident_rule incident_rules[] = {
     {"no-direct-path", .of_facts = find_bad_paths, CAUSE_NO_DIRECT_PATH, FACTS(NO_PATH)},
     {"disk-full", .of_facts = find_reported, CAUSE_DISK_FULL, FACTS(DISK_FULL)},
     {"wrong-clocks", .of_cluster = find_wrong_clocks},
+    {"service-vanished", .of_facts = find_notes, CAUSE_SERVICE_VANISHED, FACTS(NOTE)},
     {"handler-failing", .of_facts = find_reported, CAUSE_HANDLER_FAILING, FACTS(HANDLER)},
     {"failed-watch", .of_facts = find_reported, CAUSE_WATCH_FAILED, FACTS(WATCH_FAILED)},
-    {"orphan", .of_facts = find_notes, CAUSE_ORPHAN, FACTS(ORPHAN)},
-    {"handler-timeout", .of_facts = find_notes, CAUSE_HANDLER_TIMEOUT, FACTS(HANDLER_TIMEOUT)},
-    {"handler-failed", .of_facts = find_notes, CAUSE_HANDLER_FAILED, FACTS(HANDLER_FAILED)},
-    {"handler-busy", .of_facts = find_notes, CAUSE_HANDLER_BUSY, FACTS(HANDLER_BUSY)},
+    {"orphan", .of_facts = find_notes, CAUSE_ORPHAN, FACTS(NOTE)},
+    {"handler-timeout", .of_facts = find_notes, CAUSE_HANDLER_TIMEOUT, FACTS(NOTE)},
+    {"handler-failed", .of_facts = find_notes, CAUSE_HANDLER_FAILED, FACTS(NOTE)},
+    {"handler-busy", .of_facts = find_notes, CAUSE_HANDLER_BUSY, FACTS(NOTE)},
 
     {"past", .of_member = rule_past},
     {"healed-cuts", .of_cluster = find_healed_cuts},

@@ -231,6 +231,37 @@ def a_vanished_service_is_a_problem_while_clients_ask_for_it(stage: Stage) -> No
     within("it ends although they keep asking", lambda: not ask())
 
 
+def a_healthy_service_that_vanishes_is_a_note_while_clients_ask_for_it(stage: Stage) -> None:
+    config = stage.work / "services.json"
+    config.write_text(json.dumps({"services": [{"name": "unfiled", "port": 80}]}))
+    a = Agent(stage, "n1", 1, "--dns-addr", f"{NET}.1:8600").start()
+    b = Agent(stage, "n2", 2, "--join", a.ip, "--config-file", str(config), "--dns-addr", f"{NET}.2:8600").start()
+    c = Agent(stage, "n3", 3, "--join", a.ip).start()
+    c.register(*({"name": name, "port": 80} for name in ("shop", "job", "replicated")))
+    b.register({"name": "replicated", "port": 80})
+    within("n1 has them", lambda: "unfiled" in a.run("service list") and a.call("service list", "replicated").stdout.count("passing") == 2)
+    within("n1 has them all", lambda: all(name in a.run("service list") for name in ("shop", "job")))
+
+    c.run("leave")
+    config.write_text("{}")
+    b.run("reload")
+
+    def ask() -> str:
+        for name in "shop", "replicated", "never":
+            look_up(a, name)
+        look_up(b, "unfiled")
+        return first_line(a)
+
+    both = "Worth a look: service-vanished for shop, unfiled."
+    within("those that are asked for are named", lambda: ask() == both, seconds=120, pause_s=1)
+    assert a.call("status").returncode == 0 and failed(a, "no_instance") >= 5
+    within("doctor has the note", lambda: ask() and "asking for the service shop" in " ".join(a.run("doctor", a.ip).split()))
+
+    a.register({"name": "shop", "port": 80})
+    within("it ends with an instance", lambda: ask() == "Worth a look: service-vanished for unfiled.")
+    within("and when the clients stop", lambda: first_line(a) == "No problems.", pause_s=1)
+
+
 def own_mistakes_are_no_problem(stage: Stage) -> None:
     a, b = Agent(stage, "n1", 1).start(), Agent(stage, "n2", 2, "--http-token", TOKEN).start()
     for _ in range(3):
@@ -303,6 +334,7 @@ TESTS = [
     writes_that_time_out_are_a_problem_although_others_succeed,
     requests_that_find_no_room_are_a_problem,
     a_vanished_service_is_a_problem_while_clients_ask_for_it,
+    a_healthy_service_that_vanishes_is_a_note_while_clients_ask_for_it,
     own_mistakes_are_no_problem,
     what_another_problem_explains_is_only_counted,
     restarts_an_import_and_autoscaling_are_no_outage,
