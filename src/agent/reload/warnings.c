@@ -100,6 +100,7 @@ bool warnings_log(struct config *config, struct hearsay_uv_options *options)
 {
     bool has_serfs_reach = warn_of_reach(config, options);
     warn_of_exposure(config);
+    settings_report(config);
     warn_of_scripts(config);
     warn_of_options(options->node);
 

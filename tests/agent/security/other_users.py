@@ -197,6 +197,39 @@ def all_users_can_be_trusted_but_not_with_keys(stage):
         assert f"this host has no user '{wrong}'" in refusal(0, "./hearsay validate wrong.json")
 
 
+def ineffective(a):
+    listed = json.loads(a.call("status", "--format", "json").stdout)["problems"]
+    return " ".join(one["text"] for one in listed if (one["id"], one["about"]) == ("setting-ineffective", "trusted_users"))
+
+
+def a_trusted_user_without_an_account_admits_nobody(stage):
+    users, others = stage.work / "passwd", Path("/etc/passwd").read_text()
+    users.write_text(others)
+    users.chmod(0o644)
+    with_users = ["unshare", "-m", "sh", "-c", f'mount --bind {users} /etc/passwd && exec "$@"', "sh"]
+    a = start(stage, "--trusted-user", "former-staff", "--trusted-user", str(FRIEND), under=with_users)
+
+    for has_account in False, True, False:
+        assert ("'former-staff'" in ineffective(a)) != has_account
+        assert (call([*become(OTHER), "./hearsay", "kv", "put", "a", "1"]).returncode == 0) == has_account
+        works(FRIEND, "./hearsay kv put a 2")
+
+        users.write_text(others + ("" if has_account else f"former-staff:x:{OTHER}:{OTHER}::/:/bin/sh\n"))
+        a.run("reload")
+
+
+def trusted_users_are_reported_if_every_api_has_a_token(stage):
+    os.environ["HEARSAY_RPC_AUTH"] = "s3cret"
+    a = start(stage, "--trusted-user", str(FRIEND), "--http-token", "s3cret")
+    assert "has no effect" in ineffective(a)
+
+    for settings, has_effect in [({}, False), ({"http_addr": "7380"}, True), ({"consul_addr": "8500"}, True),
+                                 ({"http_addr": "7380", "http_read_token": "other"}, False)]:
+        Path("users.json").write_text(json.dumps({"trusted_users": [str(FRIEND)], **settings}))
+        done = call(["./hearsay", "validate", "users.json"])
+        assert done.returncode == 0 and ("has no effect" in done.stderr) != has_effect, done
+
+
 def a_token_or_rpc_open_counts_instead_of_the_user(stage):
     a = start(stage, "--rpc-open", "--http-token", "s3cret")
     assert KEY in works(OTHER, "./hearsay keys list")
@@ -268,6 +301,8 @@ play_side_by_side([
     root_the_owner_and_trusted_users_command_the_agent,
     the_same_holds_without_sock_diag,
     all_users_can_be_trusted_but_not_with_keys,
+    a_trusted_user_without_an_account_admits_nobody,
+    trusted_users_are_reported_if_every_api_has_a_token,
     a_token_or_rpc_open_counts_instead_of_the_user,
     users_outside_a_rootless_container_are_not_its_own,
     a_closed_socket_is_not_taken_for_roots,
