@@ -4,10 +4,18 @@
  */
 #include "agent/config/credentials.h"
 
+#include "common/input/file.h"
 #include "common/input/secret.h"
-#include <sys/stat.h>
+#include "common/nettle_digest.h"
+
 #include <limits.h>
+#include <nettle/base16.h>
+#include <nettle/sha2.h>
+#include <sys/stat.h>
 #include <unistd.h>
+
+#define GENERATED_LIST "generated.sha256"
+#define SECRET_BYTES_MAX 4096 /* of what the installation writes */
 
 static bool is_filled(const char *path)
 {
@@ -28,29 +36,126 @@ static bool is_filled_but_unreadable(const char *path)
     return stat(path, &facts) == 0 && facts.st_size > 0 && access(path, R_OK) != 0;
 }
 
+/* ---- a secret that is both in the settings and in a file of the package ---- */
+
+struct credential {
+    const char *file, *key; /* its names in the folder and in the settings */
+    char **setting;
+    enum secret_form form;
+    const char *stand_in; /* NULL for the files of TLS, whose settings are paths without an @ */
+};
+
+struct folders {
+    const char *copies, *originals;
+};
+
+/* The line that `sha256sum` prints for the file, with a dash for the sum if it cannot be read. */
+static char *checksum_line(const char *path, const char *file)
+{
+    struct sha256_ctx hash;
+    uint8_t digest[SHA256_DIGEST_SIZE];
+    char hex[BASE16_ENCODE_LENGTH(SHA256_DIGEST_SIZE) + 1] = "-", error[200];
+    size_t size = 0;
+    char *content = file_read(path, SECRET_BYTES_MAX, &size, error, sizeof error);
+
+    if (content != nullptr) {
+        sha256_init(&hash);
+        sha256_update(&hash, size, (const uint8_t *)content);
+        WHOLE_DIGEST(sha256, &hash, sizeof digest, digest);
+        base16_encode_update(hex, sizeof digest, digest);
+        explicit_bzero(&hash, sizeof hash);
+    }
+
+    file_forget(content, size);
+    return text_format("%s  %s\n", hex, file);
+}
+
+/* Does the file still have the secret that the installation made? A user who may not read it has to assume so. */
+static bool is_generated(const struct credential *c, const char *path, bool is_hidden, struct folders folders)
+{
+    char error[200], *list_path = text_format("%s/" GENERATED_LIST, folders.originals);
+    char *line = is_hidden ? text_format("  %s\n", c->file) : checksum_line(path, c->file);
+    char *list = file_read(list_path, SECRET_BYTES_MAX, &(size_t){}, error, sizeof error);
+    bool is_listed = list != nullptr && strstr(list, line) != nullptr;
+
+    free(list);
+    free(line);
+    free(list_path);
+    return is_listed;
+}
+
+/* The service cannot read the original, so a setting that names it stands for the copy. */
+static bool names_original(const struct credential *c, struct folders folders)
+{
+    struct stat named, original;
+    const char *path = c->stand_in == nullptr ? *c->setting : secret_path(*c->setting);
+    char *original_path = text_format("%s/%s", folders.originals, c->file);
+
+    bool is_same = path != nullptr && (strcmp(path, c->file) == 0 || (stat(path, &named) == 0 && stat(original_path, &original) == 0 &&
+                                                                      named.st_dev == original.st_dev && named.st_ino == original.st_ino));
+    free(original_path);
+    return is_same;
+}
+
+static char *read_value(const struct credential *c, const char *value)
+{
+    char error[200], *marked = text_format("%s%s", c->stand_in == nullptr ? "@" : "", value);
+    char *secret = secret_read(marked, c->form, c->key, error, sizeof error);
+    secret_forget(marked);
+    return secret;
+}
+
+static void note_if_other(struct config *config, const struct credential *c, const char *value, struct folders folders)
+{
+    char *given = read_value(c, *c->setting), *used = read_value(c, value);
+
+    if (given == nullptr || used == nullptr || strcmp(given, used) != 0) {
+        char *why =
+            text_format("The agent ignores %s, because %s/%s overrides it. Put the right value into that file, and remove the setting.",
+                        c->key, folders.originals, c->file);
+        lists_set_tag(&config->ineffective, c->key, why);
+        free(why);
+    }
+
+    secret_forget(given);
+    secret_forget(used);
+}
+
+/* ---- applying the files ---- */
+
+/* What the administrator has put into the file wins over the settings, but what the installation has put there does not. */
+static void apply_file(struct config *config, const struct credential *c, const char *path, bool is_hidden, struct folders folders)
+{
+    bool is_set = *c->setting != nullptr && **c->setting != '\0' && !names_original(c, folders);
+    bool has_keyring = c->setting == &config->encrypt_key && config->keyring_file != nullptr;
+    if ((is_set || has_keyring) && is_generated(c, path, is_hidden, folders)) {
+        return;
+    }
+
+    char *value = is_hidden ? must(strdup(c->stand_in)) : text_format("%s%s", c->stand_in == nullptr ? "" : "@", path);
+    if (is_set && !is_hidden) {
+        note_if_other(config, c, value, folders);
+    }
+    secret_forget(*c->setting);
+    *c->setting = value;
+}
+
 /* With uses_stand_ins, a file that this user cannot read gives a made-up secret of the right form. A key for TLS cannot be made up, so TLS
  * is then left out. */
-static void apply_folder(struct config *config, const char *folder, bool uses_stand_ins)
+static void apply_folder(struct config *config, struct folders folders, bool uses_stand_ins)
 {
-    const struct {
-        const char *file, *mark;
-        char **setting;
-        const char *stand_in;
-    } known[] = {
-        {"cluster.key", "@", &config->encrypt_key, "AAAAAAAAAAAAAAAAAAAAAA=="},
-        {"store.secret", "@", &config->store_secret, "stand-in for store.secret"},
-        {"rpc.token", "@", &config->rpc_auth, "stand-in for rpc.token"},
-        {"http.token", "@", &config->http_token, "stand-in for http.token"},
-        {"http-read.token", "@", &config->http_read_token, "stand-in for http-read.token"},
-        {"http.key", "", &config->http_tls_key, NULL},
-        {"http.crt", "", &config->http_tls_cert, NULL},
+    const struct credential known[] = {
+        {"cluster.key", "encrypt_key", &config->encrypt_key, SECRET_KEY, "AAAAAAAAAAAAAAAAAAAAAA=="},
+        {"store.secret", "store_secret", &config->store_secret, SECRET_TEXT, "stand-in for store.secret"},
+        {"rpc.token", "rpc_auth", &config->rpc_auth, SECRET_TOKEN, "stand-in for rpc.token"},
+        {"http.token", "http_token", &config->http_token, SECRET_TOKEN, "stand-in for http.token"},
+        {"http-read.token", "http_read_token", &config->http_read_token, SECRET_TOKEN, "stand-in for http-read.token"},
+        {"http.key", "http_tls_key", &config->http_tls_key, SECRET_TEXT, NULL},
+        {"http.crt", "http_tls_cert", &config->http_tls_cert, SECRET_TEXT, NULL},
     };
 
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
-        struct text value = {0};
-        char **setting = known[i].setting;
-        text_printf(&value, "%s%s/%s", known[i].mark, folder, known[i].file);
-        const char *path = value.data + strlen(known[i].mark);
+        char **setting = known[i].setting, *path = text_format("%s/%s", folders.copies, known[i].file);
 
         /* The file http.crt counts only where a key lacks its certificate. */
         bool is_wanted = setting != &config->http_tls_cert || (*setting == NULL && config->http_tls_key != NULL);
@@ -60,27 +165,24 @@ static void apply_folder(struct config *config, const char *folder, bool uses_st
             free(config->http_tls_cert);
             config->http_tls_key = config->http_tls_cert = NULL;
         } else if (is_hidden || (is_wanted && is_filled(path))) {
-            bool is_overriding = *setting != NULL && **setting != '\0' && strstr(*setting, known[i].file) == NULL;
-            config->overriding = is_overriding ? known[i].file : config->overriding;
-            secret_forget(*setting);
-            *setting = must(strdup(is_hidden ? known[i].stand_in : value.data));
+            apply_file(config, &known[i], path, is_hidden, folders);
         }
 
-        text_deinit(&value);
+        free(path);
     }
 }
 
 void credentials_apply(struct config *config)
 {
-    const char *folder = getenv("HEARSAY_SECRETS");
-    if (folder != NULL) {
-        apply_folder(config, folder, false);
+    const char *copies = getenv("HEARSAY_SECRETS"), *originals = getenv("HEARSAY_SECRETS_ORIGIN");
+    if (copies != NULL) {
+        apply_folder(config, (struct folders){copies, originals != nullptr ? originals : copies}, false);
     }
 }
 
 void credentials_assume(struct config *config, const char *folder)
 {
-    apply_folder(config, folder, true);
+    apply_folder(config, (struct folders){folder, folder}, true);
 }
 
 void credentials_name_originals(char *text, size_t size)

@@ -2,13 +2,15 @@
  *
  * The secrets of the packaged service (packaging/service.sh.in). HEARSAY_SECRETS names a folder with copies of cluster.key, rpc.token and
  * the others. HEARSAY_SECRETS_ORIGIN names the folder of the originals, which only root can read. Messages name the originals.
+ * Beside them, generated.sha256 has the checksums of those that the installation has made (packaging/debian/hearsay.postinst).
  */
 #ifndef HEARSAY_AGENT_CREDENTIALS_H
 #define HEARSAY_AGENT_CREDENTIALS_H
 
 #include "agent/config/config.h"
 
-/* Each copy that is not blank replaces its setting. */
+/* Each copy that is not blank replaces its setting, and config->ineffective tells if that had another value. But a secret that the
+ * installation has made only stands in for a missing setting. */
 void credentials_apply(struct config *config);
 /* For a check of the configuration: applies the originals in this folder as the service would. One that is not empty, but which this user
  * cannot read, counts as given. */

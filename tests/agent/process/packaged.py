@@ -1,0 +1,161 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# The package's unit, its service script and the secrets that its installation makes, without systemd: packaged.py PROGRAM [TEST…]
+import json
+import os
+import re
+import shutil
+import sys
+from http.client import HTTPConnection
+from pathlib import Path
+
+sys.path.insert(1, f"{sys.path[0]}/../../lib")
+from stage import Agent, call, play_side_by_side, within
+
+PACKAGING = Path(sys.path[0]).parents[2] / "packaging"
+PROGRAM = os.path.abspath(sys.argv[1])
+KEY, OTHER_KEY = "A" * 22 + "==", "B" * 21 + "A=="
+
+
+class Service(Agent):
+    """A host on which the package has just been installed."""
+
+    def __init__(self, stage, number=1):
+        super().__init__(stage, f"n{number}", number)
+        self.root = stage.work / self.name
+        self.etc = self.root / "etc/hearsay"
+        for folder in self.etc, self.root / "lib/hearsay", self.root / "bin", self.root / "state":
+            folder.mkdir(parents=True)
+
+        self.unit = self.fill("hearsay.service.in")
+        (self.root / "unit").write_text(self.unit)
+        (self.root / "bin/hearsay").symlink_to(PROGRAM)
+        for path, text in ("lib/hearsay/service", self.fill("service.sh.in")), ("bin/systemctl", f"#!/bin/sh\ncat {self.root}/unit\n"):
+            (self.root / path).write_text(text)
+            (self.root / path).chmod(0o755)
+        self.variables = {"PATH": f"{self.root}/bin:{os.environ['PATH']}", "RUNTIME_DIRECTORY": f"{self.root}/run",
+                          "CREDENTIALS_DIRECTORY": f"{self.root}/credentials", "STATE_DIRECTORY": f"{self.root}/state"}
+
+        generate = re.search(r"^generate\(\).*?^}", (PACKAGING / "debian/hearsay.postinst").read_text(), re.M | re.S)[0]
+        self.shell(generate.replace("/etc/hearsay", str(self.etc)) + "; generate http.token; generate cluster.key").check_returncode()
+        self.configure("host", node_name=self.name, bind=self.ip, rpc_addr=self.ip, http_addr=self.ip, store=True)
+
+    def fill(self, name):
+        places = {"@sysconfdir@": self.root / "etc", "@libexecdir@": self.root / "lib", "@bindir@": self.root / "bin",
+                  "@datadir@/hearsay": PACKAGING, "%n": "hearsay.service"}
+        return re.sub("|".join(places), lambda found: str(places[found[0]]), (PACKAGING / name).read_text())
+
+    def shell(self, script, **variables):
+        return call(["sh", "-ec", script], env={**os.environ, **self.variables, **variables})
+
+    def write(self, name, text):
+        (self.etc / name).touch(0o600)
+        (self.etc / name).write_text(text)
+
+    def configure(self, name, **settings):
+        self.write(f"{name}.json", json.dumps(settings))
+
+    def start(self, **variables):
+        for folder in self.root / "run", self.root / "credentials":
+            shutil.rmtree(folder, ignore_errors=True)
+            folder.mkdir(0o700)
+        for name, source in re.findall(r"^LoadCredential=(.*?):(.*)", self.unit, re.M):
+            (self.root / "credentials" / name).write_text(Path(source).read_text() if os.path.exists(source) else "\n")
+
+        self.process = self.stage.spawn(self.log, [self.root / "lib/hearsay/service"], {**self.variables, **variables})
+        within(f"{self.name} answers", lambda: not self.runs() or self.call("info").returncode == 0)
+        assert self.runs(), f"{self.name} did not start"
+        return self
+
+    def restart(self):
+        self.stop()
+        return self.start()
+
+    def reload(self):
+        return self.shell("\n".join(re.findall(r"^ExecReload=\+?(.*)", self.unit, re.M)), MAINPID=str(self.process.pid))
+
+    def accepts(self, token):
+        connection = HTTPConnection(self.ip, 7380)
+        connection.request("GET", "/v1/members", headers={"Authorization": f"Bearer {token.strip()}"})
+        return connection.getresponse().status == 200
+
+    def keys(self):
+        return re.findall(r"\S+=(?= +\[)", self.run("keys list"))
+
+    def ignored(self):
+        listed = json.loads(self.call("status", "--format", "json").stdout)["problems"]
+        return [one["about"] for one in listed if one["id"] == "setting-ineffective"]
+
+    def validate(self):
+        done = call([PROGRAM, "validate", self.etc])
+        assert done.returncode == 0, done.stderr
+        return done.stderr
+
+
+# ---- secrets that are given twice ----
+
+
+def the_settings_win_over_what_the_installation_has_made(stage):
+    a = Service(stage).start()  # as after a reboot, before the host is set up
+    made = (a.etc / "http.token").read_text()
+    a.configure("secrets", encrypt_key=KEY, http_token="chosen")
+    b = Agent(stage, "n2", 2, "--encrypt", KEY).start()
+
+    a.restart().run("join", b.ip)
+    assert a.keys() == [KEY] and a.accepts("chosen") and not a.accepts(made)
+    assert a.ignored() == [] and a.validate() == ""
+
+
+def so_do_a_key_file_a_keyring_and_a_variable(stage):
+    a, elsewhere = Service(stage), stage.work / "cluster.key"
+    elsewhere.touch(0o600)
+    for settings, content in ({"encrypt_key": f"@{elsewhere}"}, KEY), ({"keyring_file": str(elsewhere)}, json.dumps([OTHER_KEY])):
+        elsewhere.write_text(content)
+        a.configure("secrets", **settings)
+        assert a.start().keys()[0] in content
+        a.stop()
+
+    a.configure("secrets")
+    assert a.start(HEARSAY_ENCRYPT=OTHER_KEY).keys() == [OTHER_KEY]
+
+
+def a_host_of_an_older_package_keeps_its_key_and_reports_the_setting(stage):
+    a = Service(stage)
+    (a.etc / "generated.sha256").unlink()
+    a.configure("secrets", encrypt_key=KEY)
+
+    assert a.start().keys() == [(a.etc / "cluster.key").read_text().strip()]
+    assert a.ignored() == ["encrypt_key"] and a.call("status").returncode == 1
+    assert f"ignores encrypt_key, because {a.etc}/cluster.key overrides it" in a.validate()
+    assert KEY not in a.log.read_text()
+
+    a.configure("secrets")
+    assert a.reload().returncode == 0
+    within("it ends", lambda: a.ignored() == [])
+
+
+def a_chosen_file_wins_and_only_another_value_is_reported(stage):
+    a = Service(stage)
+    a.write("cluster.key", f"{KEY}\r\n")
+    for setting, ignored in (KEY, []), (f"@{a.etc}/cluster.key", []), (OTHER_KEY, ["encrypt_key"]), ("@/no/cluster.key", ["encrypt_key"]):
+        a.configure("secrets", encrypt_key=setting)
+        assert a.start().keys() == [KEY] and a.ignored() == ignored
+        a.stop()
+
+
+def the_stored_list_of_checksums_is_understood(stage):
+    a = Service(stage)
+    shutil.copy(Path(sys.path[0]).parent / "samples/generated.sha256", a.etc)
+    a.write("cluster.key", f"{OTHER_KEY}\n")
+    a.configure("secrets", encrypt_key=KEY)
+    assert a.start().keys() == [KEY]
+
+
+play_side_by_side([
+    the_settings_win_over_what_the_installation_has_made,
+    so_do_a_key_file_a_keyring_and_a_variable,
+    a_host_of_an_older_package_keeps_its_key_and_reports_the_setting,
+    a_chosen_file_wins_and_only_another_value_is_reported,
+    the_stored_list_of_checksums_is_understood,
+])
