@@ -42,7 +42,13 @@ has_line "$work/out" '^Uid:.0' && fail 'it runs as root'
 inside sh -c 'test -d /var/lib/private/hearsay && test -s /var/lib/private/hearsay/snapshot || ls /var/lib/private/hearsay' >"$work/out" 2>&1 ||
     fail 'it keeps no state'
 
+settings=$(sed -n 's|^LoadCredential=cluster.key:\(.*\)/cluster.key|\1/host.json|p' "$root/$unit")
 inside systemctl reload hearsay || show 'it does not reload'
+inside sh -c "echo '{\"tags\": {\"rack\": \"a1\"},}' >$settings"
+inside systemctl reload hearsay 2>/dev/null && show 'a reload of a wrong file succeeds'
+inside sed -i 's/,}/}/' "$settings"
+inside systemctl reload hearsay || show 'it does not reload after a reload that has failed'
+inside hearsay members | grep -q rack=a1 || show 'the reload has returned too early'
 is_active || show 'a reload ended it'
 [ "$(property MainPID)" = "$process" ] || fail 'a reload started another one'
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Accepts the TCP connections of RPC, DNS and HTTP. While accept fails, clients wait in the backlog and the loop goes on: libuv and
+ * Accepts the connections of RPC, DNS, HTTP and reloads. While accept fails, clients wait in the backlog and the loop goes on: libuv and
  * libmicrohttpd would both spin when the system has no descriptors left. TCP keepalive ends connections whose host has vanished.
  */
 #ifndef HEARSAY_AGENT_ACCEPTOR_H

@@ -6,6 +6,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import sys
 from http.client import HTTPConnection
 from pathlib import Path
@@ -131,8 +132,7 @@ def a_host_of_an_older_package_keeps_its_key_and_reports_the_setting(stage):
     assert KEY not in a.log.read_text()
 
     a.configure("secrets")
-    assert a.reload().returncode == 0
-    within("it ends", lambda: a.ignored() == [])
+    assert a.reload().returncode == 0 and a.ignored() == []
 
 
 def a_chosen_file_wins_and_only_another_value_is_reported(stage):
@@ -152,10 +152,91 @@ def the_stored_list_of_checksums_is_understood(stage):
     assert a.start().keys() == [KEY]
 
 
+# ---- reloads ----
+
+
+def a_reload_returns_when_the_settings_are_in_force(stage):
+    a = Service(stage)
+    a.write("rpc.token", "first")
+    os.environ["HEARSAY_RPC_AUTH"] = f"@{a.etc}/rpc.token"
+    a.start()
+
+    for n in range(10):
+        old, new = (a.etc / "http.token").read_text(), f"token-{n}"
+        a.write("http.token", new)
+        a.write("rpc.token", new)
+        a.configure("more", tags={"round": str(n)}, services=[{"name": f"s{n}-{i}", "port": 80} for i in range(200)])
+        done = a.reload()
+        assert done.returncode == 0, done.stderr
+        assert not a.accepts(old) and a.accepts(new)
+        assert f"round={n}" in a.run("members") and f"s{n}-199" in a.run("service list")
+
+
+def a_reload_fails_if_the_agent_rejects_the_files(stage):
+    a = Service(stage).start()
+    a.write("more.json", '{"tags": {"rack": "a1"},}')
+    done = a.reload()
+    assert done.returncode == 1 and "more.json" in done.stderr and a.runs(), done
+
+    a.configure("more", tags={"rack": "a1"})
+    assert a.reload().returncode == 0 and "rack=a1" in a.run("members")
+
+
+def a_token_ends_also_if_the_reload_fails_for_another_setting(stage):
+    a = Service(stage).start()
+    for settings, cause in ({"rpc_addr": "0.0.0.0"}, "the next start will fail"), ({"label": "other"}, "old values of label"):
+        old = (a.etc / "http.token").read_text()
+        a.write("http.token", cause.replace(" ", "-"))
+        a.configure("more", **settings)
+        done = a.reload()
+        assert done.returncode == 1 and cause in done.stderr and not a.accepts(old), done
+
+
+def a_token_ends_when_its_file_is_removed(stage):
+    a = Service(stage)
+    a.write("http-read.token", "reader")
+    assert a.start().accepts("reader")
+
+    (a.etc / "http-read.token").unlink()
+    assert a.reload().returncode == 0 and not a.accepts("reader")
+
+
+def an_agent_that_cannot_answer_still_gets_the_signal(stage):
+    a = Service(stage).start()
+    old = (a.etc / "http.token").read_text()
+    a.write("http.token", "new")
+    (a.root / f"run/hearsay-{a.process.pid}.sock").unlink()
+
+    done = a.reload()
+    assert done.returncode == 1 and "SIGHUP" in done.stderr, done
+    within("the old token ends", lambda: not a.accepts(old))
+
+
+def reloads_at_the_same_time_all_get_an_answer(stage):
+    a = Service(stage).start()
+    command = [PROGRAM, "reload", "--pid", str(a.process.pid)]
+    a.freeze()
+    commands = [stage.spawn("reload", command, a.variables) for _ in range(20)]
+    commands.pop().kill()
+    a.thaw()
+    assert [one.wait() for one in commands] == [0] * 19
+
+    a.stop(signal.SIGINT)
+    assert not list((a.root / "run").glob("*.sock"))
+    done = call(command, env={**os.environ, **a.variables})
+    assert done.returncode == 1 and "No such process" in done.stderr, done
+
+
 play_side_by_side([
     the_settings_win_over_what_the_installation_has_made,
     so_do_a_key_file_a_keyring_and_a_variable,
     a_host_of_an_older_package_keeps_its_key_and_reports_the_setting,
     a_chosen_file_wins_and_only_another_value_is_reported,
     the_stored_list_of_checksums_is_understood,
+    a_reload_returns_when_the_settings_are_in_force,
+    a_reload_fails_if_the_agent_rejects_the_files,
+    a_token_ends_also_if_the_reload_fails_for_another_setting,
+    a_token_ends_when_its_file_is_removed,
+    an_agent_that_cannot_answer_still_gets_the_signal,
+    reloads_at_the_same_time_all_get_an_answer,
 ])
