@@ -223,8 +223,8 @@ def trusted_users_are_reported_if_every_api_has_a_token(stage):
     a = start(stage, "--trusted-user", str(FRIEND), "--http-token", "s3cret")
     assert "has no effect" in ineffective(a)
 
-    for settings, has_effect in [({}, False), ({"http_addr": "7380"}, True), ({"consul_addr": "8500"}, True),
-                                 ({"http_addr": "7380", "http_read_token": "other"}, False)]:
+    for settings, has_effect in [({}, False), ({"http_addr": IP}, True), ({"consul_addr": IP}, True),
+                                 ({"http_addr": IP, "http_read_token": "other"}, False)]:
         Path("users.json").write_text(json.dumps({"trusted_users": [str(FRIEND)], **settings}))
         done = call(["./hearsay", "validate", "users.json"])
         assert done.returncode == 0 and ("has no effect" in done.stderr) != has_effect, done
