@@ -60,6 +60,17 @@ restarted() {
 within 'the watchdog restarts it' restarted
 within 'it answers again' inside hearsay members
 
+# a token that systemd decrypts is renewed too
+encrypt_token() {
+    echo "$1" | inside systemd-creds encrypt --with-key=host --name=rpc.token - /etc/rpc.cred 2>"$work/out" || fail 'cannot encrypt'
+}
+encrypt_token first
+inside sh -c 'echo LoadCredentialEncrypted=rpc.token:/etc/rpc.cred >>/etc/systemd/system/hearsay.service.d/test.conf'
+inside sh -c 'systemctl daemon-reload && systemctl restart hearsay' || show 'it does not start with an encrypted token'
+encrypt_token second
+inside systemctl reload hearsay || show 'it does not reload an encrypted token'
+inside hearsay members --rpc-auth second >"$work/out" 2>&1 || fail 'the new token is refused'
+
 inside systemctl stop hearsay || show 'it does not stop'
 [ "$(property ActiveState)" = inactive ] && [ "$(property Result)" = success ] || show "it did not stop well: $(property Result)"
 inside systemd-analyze verify "/$unit" >"$work/out" 2>&1 || fail "systemd-analyze verify: $(cat "$work/out")"

@@ -21,7 +21,7 @@ static void answer(const struct op *op, struct op_result result)
     const char *waiting = result.value;
     bool needs_restart = result.code == OP_OK && waiting != nullptr && waiting[0] != '\0';
     char *line =
-        needs_restart ? text_format("%s All else is in force. Restart it to apply these.\n", waiting) : text_format("%s\n", result.text);
+        needs_restart ? text_format("%s Restart it. The other settings are in force.\n", waiting) : text_format("%s\n", result.text);
 
     (void)!send(fd, line, strlen(line), MSG_NOSIGNAL);
     close(fd);
