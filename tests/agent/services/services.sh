@@ -143,6 +143,8 @@ wrong 1 'keys that begin with _service/ are written by services' kv delete _serv
 at=1
 wrong 1 'is defined in the configuration: remove it there' service deregister web
 wrong 1 'is defined in the configuration: change it there' service register web
+echo '{"name": "web", "checks": [{"script": "id"}]}' >"$work/x.json" # as Consul's API passes it on, with the checks that it has
+wrong 1 'is defined in the configuration: change it there' service register --file "$work/x.json"
 printf '{"services": [\n{"name": "x",\n "cheks": []}]}' >"$work/x.json"
 not run_agent --config-file "$work/x.json" >"$work/out" 2>&1 || fail "a wrong configuration"
 grep -q "x.json:3: unknown key 'cheks' of a service; did you mean 'checks'?" "$work/out" || fail "$(cat "$work/out")"
