@@ -104,6 +104,7 @@ static const struct {
     {&command_kv_list, 1, offer_keys},
     {&command_kv_put, 1, offer_keys},
     {&command_kv_watch, 1, offer_keys},
+    {&command_service_drain, 1, offer_service_names},
     {&command_service_list, 1, offer_service_names},
     {&command_service_watch, 1, offer_service_names},
     {&command_service_deregister, 1, offer_service_ids},

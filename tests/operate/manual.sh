@@ -6,7 +6,7 @@
 . "$(dirname "$0")/hosts.sh"
 hosts_alone "$0" "$@"
 page=$work/pages.md
-(cd "$1/doc" && cat operations.md security.md cluster.md upgrades.md) >"$page"
+(cd "$1/doc" && cat operations.md deploys.md security.md cluster.md upgrades.md) >"$page"
 
 debs=${HEARSAY_DEBS:-$work/debs}
 [ -n "${HEARSAY_DEBS:-}" ] || CC=$1/tests/lib/reuse.sh HEARSAY_COMPILED=${2:-} DEB_BUILD_OPTIONS='noopt nostrip' DPKG_DEB_COMPRESSOR_TYPE=none \
@@ -122,7 +122,7 @@ manual 'Three hosts from scratch' 5
 within 'n3 knows the service' on 3 sh -c 'hearsay service list web --healthy | grep -q ^n1'
 manual 'Three hosts from scratch' 6
 says '^be kind'
-says '^10\.0\.0\.1$'
+says '^127\.0\.0\.1$'
 says 'hearsay_members.status="alive". 3'
 within 'the cluster is as healthy as the page promises' on 3 sh -c "hearsay status | grep -qx 'No problems.'"
 

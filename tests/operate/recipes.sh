@@ -33,6 +33,7 @@ manual 'Deploy host by host' 1
 within 'both shops are healthy' has_healthy_shops 2
 manual 'Deploy host by host' 2
 says '^.2/2. n3 done in'
+says '^n2 .*release=v2'
 serves_release 2 v2 && serves_release 3 v2 || fail 'the deploy has not switched the release'
 
 on 1 hearsay query --batch 1 --tag 'role=^shop$' deploy broken >"$work/out" 2>&1 && fail 'a broken release counts as deployed'

@@ -58,6 +58,9 @@ struct check {
     bool is_streak_good;
     int32_t row; /* as Consul counts: successes in a row, or below 0 failures; 0 = it has not run yet */
     enum hearsay_service_state state;
+    enum hearsay_service_state last_result; /* before any threshold */
+    bool is_run_stale, is_result_fresh;     /* the run began before check_doubt; that of the last result after it */
+    bool warned_before_drain;               /* for its user */
     int64_t since_ms;  /* when the state changed, on the loop's clock */
     int64_t result_ms; /* when the last result came */
     int64_t kept_ms;   /* for its user: result_ms as it was last written down */
@@ -84,6 +87,12 @@ void check_resume(struct check *check, enum hearsay_service_state state, struct 
 void check_redefine(struct check *check, const struct check_definition *definition, const struct words *variables, void *user);
 /* A heartbeat, or anybody's word about it. */
 void check_report(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output);
+/* From now on check_has_succeeded waits for a run that begins later, or for a later heartbeat. Its state stays. */
+void check_doubt(struct check *check);
+/* Is its state healthy, and has the last such run passed or warned? */
+bool check_has_succeeded(const struct check *check);
+/* Runs it without waiting for its interval: at once after check_doubt, and otherwise once a second at most. */
+void check_hasten(struct check *check);
 /* Its output for the store and the disk, with a space for each NUL. The reader of saved results refuses that byte. */
 struct hearsay_bytes check_output_text(const struct check *check, uint8_t room[CHECKS_TEXT_BYTES]);
 /* Forgets it; a script that runs is stopped. */

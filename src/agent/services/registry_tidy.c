@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Keeps the store's part under our name true: what a former life left there is taken back, what others deleted is written again. It also
- * removes services that have been critical for as long as their definition allows.
+ * removes services that have been critical for as long as their definition allows, and has their offered addresses tested.
  */
 #include "agent/services/own.h"
 
@@ -151,7 +151,7 @@ static void every_second(void *part)
     for (struct own *own = r->first, *next; own != NULL && r->agent->state == AGENT_IS_RUNNING; own = next) {
         next = own->next;
         registry_resolve(own);
-        if ((expire(r, own) || registry_publish_reason(own)) && slice_is_over(&slice)) {
+        if ((expire(r, own) || registry_publish_reason(own) || offered_watch(own)) && slice_is_over(&slice)) {
             agent_later(r->agent, 1, every_second, r);
             break;
         }

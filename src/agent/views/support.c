@@ -7,6 +7,7 @@
 #include "agent/config/config.h"
 #include "agent/log/log.h"
 #include "agent/peers/documents.h"
+#include "agent/services/drains.h"
 
 static void write_status(void *agent, struct text *out)
 {
@@ -98,6 +99,7 @@ void support_offer(struct agent *agent)
     documents_offer_list(agent, "store", view_store);
     documents_offer(agent, "metrics", write_metrics, agent);
     documents_offer_list(agent, "services", begin_services);
+    documents_offer(agent, DRAIN_DOCUMENT, drains_describe, agent);
     documents_offer(agent, "log", write_log, NULL);
     documents_offer(agent, "settings", write_settings, agent->config);
 }

@@ -23,6 +23,7 @@ json_t *service_next(struct client *client);
 
 extern const struct command command_service_checks;
 extern const struct command command_service_deregister;
+extern const struct command command_service_drain;
 extern const struct command command_service_fail;
 extern const struct command command_service_list;
 extern const struct command command_service_maint;

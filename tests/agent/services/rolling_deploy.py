@@ -19,7 +19,7 @@ from stage import DIRECT, NET, PATIENCE_S, Agent, Stage, call, play, within
 
 EXAMPLE = Path(__file__).resolve().parents[3] / "examples/haproxy"
 SERVER_FLAGS, BALANCER_FLAGS, _ = re.findall(r"^hearsay agent (.*)", (EXAMPLE / "README.md").read_text().replace("\\\n", ""), re.MULTILINE)
-GUIDE = (EXAMPLE.parents[1] / "doc/operations.md").read_text()
+GUIDE = (EXAMPLE.parents[1] / "doc/deploys.md").read_text()
 BALANCER = f"{NET}.4"
 BELOW_SERVER_TIMEOUT_S = 25
 
@@ -194,13 +194,13 @@ def retries_are_also_safe_with_a_written_list(stage: Stage) -> None:
 
 
 def install_recipe(stage: Stage, server: Server) -> Path:
-    """Gives the server the scripts of doc/operations.md, and returns the folder that stands for its file system."""
+    """Gives the server the scripts of doc/deploys.md, and returns the folder that stands for its file system."""
     root = stage.work / f"host{server.number}"
     for folder in "bin", "run", "web/releases/new", "web/releases/broken":
         (root / folder).mkdir(parents=True)
     (root / "bin/hearsay").symlink_to(Path(sys.argv[1]).resolve())
 
-    changes = {"/srv/shop": f"{root}/web", "/run/hearsay": f"{root}/run", "shop": "web", "127.0.0.1": server.ip, "--retry 30": "--retry 2"}
+    changes = {"/srv/shop": f"{root}/web", "/run/hearsay": f"{root}/run", "shop": "web", "--reason": "--timeout 5s --reason"}
     for name in "ask-systemd", "deploy-shop":
         script = GUIDE.split(f"cat >/usr/local/bin/{name} <<'END'\n")[1].split("\nEND\n")[0]
         (root / "bin" / name).write_text(re.sub("|".join(changes), lambda found: changes[found[0]], script))

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The agent's part of `hearsay service drain`. The command decides when to go on (cli/service/drain.h). The agent lets one client at a
+ * time drain a service, takes its instances out, and puts each back when it serves.
+ *
+ * A drain's maintenance is kept apart from an operator's, so neither replaces the other. It outlasts its client, and the agent too.
+ */
+#ifndef HEARSAY_AGENT_DRAINS_H
+#define HEARSAY_AGENT_DRAINS_H
+
+#include "agent/base/text.h"
+#include "common/rpc/drain_wire.h"
+
+struct own;
+struct registry;
+
+struct drain_request {
+    const void *client;
+    const char *name, *reason;
+    enum drain_stage stage;
+};
+
+/* The state of the service's instances at this agent. */
+struct drain_report {
+    const char *rival;       /* the reason of another client that drains it, in which case nothing was changed; or nullptr */
+    const char *maintenance; /* the reason that an operator has given for one of them or the node; or nullptr */
+    uint32_t instances, serving, drained;
+    struct text fault; /* with DRAIN_VERIFY: why one of them is not back yet. The caller frees it */
+};
+
+/* Brings the client's drain to a stage. It may repeat a request. A client has one drain at a time. */
+void drains_step(struct registry *r, const struct drain_request *request, struct drain_report *report);
+/* The client has gone. Instances that are still out stay so. */
+void drains_forget(struct registry *r, const void *client);
+void drains_close(struct registry *r);
+
+/* Is a drain at work on it, so that it must stay out? */
+bool drains_hold_out(const struct own *own);
+/* A service that registers while its drain is at work is taken out too. */
+void drains_adopt(struct own *own);
+/* Writes DRAIN_DOCUMENT. */
+void drains_describe(void *agent, struct text *out);
+
+#endif

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See offered.h. Connections within a host are nearly always decided at once. So a socket needs no handle: the caller looks again later.
+ *
+ * The first attempt comes from a loopback address, because servers such as MySQL ban other addresses that keep hanging up without a word.
+ * A port that is forwarded to a container cannot be reached from there, so the second attempt comes from the host's usual address.
+ */
+#include "agent/services/own.h"
+
+#include "agent/config/target.h"
+#include "agent/log/problems.h"
+#include "common/address.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <unistd.h>
+
+static constexpr uint64_t ATTEMPT_MS = 1200; /* the system repeats a lost SYN after a second */
+static constexpr uint64_t EVERY_MS = 30000;
+static constexpr uint64_t WHILE_REFUSED_MS = 3000;
+static constexpr uint64_t PROBLEM_MS = 8000; /* longer than the time between two looks */
+static constexpr uint32_t SOCKETS_MAX = 32;
+
+static uint64_t now_ms(const struct own *own)
+{
+    return uv_now(own->registry->agent->loop);
+}
+
+/* ---- what is tested ---- */
+
+struct hearsay_address offered_address(const struct own *own)
+{
+    const struct agent *agent = own->registry->agent;
+    struct hearsay_address address = own->d.address;
+    struct hearsay_member self;
+
+    if ((address.size == 0 || address_is_any(&address)) && hearsay_find_member(agent->node, agent->name, &self)) {
+        address = self.address;
+        address.port = own->d.address.port;
+    }
+    return address;
+}
+
+/* The first check that connects to the service's own port, or nullptr. */
+static struct check *find_check_of_port(const struct own *own, struct target *target)
+{
+    for (size_t i = 0; i < own->d.check_count; i++) {
+        const struct check_definition *d = &own->d.checks[i];
+        char error[200];
+
+        bool connects = d->kind != CHECK_SCRIPT && d->kind != CHECK_TTL;
+        if (connects && target_read(target, d->kind, d->target, error, sizeof error) && target->port == own->d.address.port) {
+            return own->checks[i];
+        }
+    }
+    return nullptr;
+}
+
+/* ---- sockets ---- */
+
+static int open_socket(const struct hearsay_address *address)
+{
+    return socket(address_family(address), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+}
+
+/* Returns an errno, or 0. */
+static int bind_to_host(int fd, struct hearsay_address address)
+{
+    struct sockaddr_storage system;
+    address.port = 0;
+    socklen_t size = address_to_system(&address, address_family(&address), &system);
+    return bind(fd, (const struct sockaddr *)&system, size) == 0 ? 0 : errno;
+}
+
+static bool is_of_another_host(const struct hearsay_address *address)
+{
+    int fd = open_socket(address);
+    if (fd < 0) {
+        return errno == EAFNOSUPPORT;
+    }
+
+    int error = bind_to_host(fd, *address);
+    close(fd);
+    return error == EADDRNOTAVAIL || error == EINVAL; /* the second for a link-local address, which lacks its interface */
+}
+
+static void hang_up(struct own *own)
+{
+    if (own->offered.attempt != OFFERED_IDLE) {
+        close(own->offered.fd);
+        own->offered.attempt = OFFERED_IDLE;
+        own->registry->offered_sockets--;
+    }
+}
+
+/* ---- the test ---- */
+
+static int result_of_attempt(const struct own *own)
+{
+    if (poll(&(struct pollfd){.fd = own->offered.fd, .events = POLLOUT}, 1, 0) <= 0) {
+        return now_ms(own) < own->offered.until_ms ? OFFERED_PENDING : ETIMEDOUT;
+    }
+
+    int error = 0;
+    return getsockopt(own->offered.fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof error}) == 0 ? error : errno;
+}
+
+static int begin_attempt(struct own *own, const struct hearsay_address *address, bool is_from_loopback)
+{
+    int fd = open_socket(address);
+    if (fd < 0) {
+        return errno;
+    }
+    own->offered.attempt = is_from_loopback ? OFFERED_FROM_LOOPBACK : OFFERED_FROM_HOST;
+    own->offered.fd = fd;
+    own->offered.until_ms = now_ms(own) + ATTEMPT_MS;
+    own->registry->offered_sockets++;
+
+    struct hearsay_address loopback;
+    if (is_from_loopback && address_from_host(address_family(address) == AF_INET ? "127.0.0.1" : "::1", &loopback)) {
+        (void)bind_to_host(fd, loopback);
+    }
+
+    struct sockaddr_storage system;
+    socklen_t size = address_to_system(address, address_family(address), &system);
+    return connect(fd, (const struct sockaddr *)&system, size) == 0 || errno == EINPROGRESS ? result_of_attempt(own) : errno;
+}
+
+int offered_test(struct own *own)
+{
+    struct hearsay_address address = offered_address(own);
+    bool is_idle = own->offered.attempt == OFFERED_IDLE;
+
+    if (is_idle && (find_check_of_port(own, &(struct target){}) == nullptr || is_of_another_host(&address))) {
+        return 0;
+    }
+    if (is_idle && own->registry->offered_sockets >= SOCKETS_MAX) {
+        return OFFERED_PENDING;
+    }
+
+    int result = is_idle ? begin_attempt(own, &address, true) : result_of_attempt(own);
+    if (result > 0 && own->offered.attempt == OFFERED_FROM_LOOPBACK) {
+        hang_up(own);
+        result = begin_attempt(own, &address, false);
+    }
+
+    if (result != OFFERED_PENDING) {
+        hang_up(own);
+    }
+    return result;
+}
+
+void offered_forget(struct own *own)
+{
+    hang_up(own);
+    own->offered = (struct offered){};
+}
+
+/* ---- in the background ---- */
+
+bool offered_is_refused(const struct own *own)
+{
+    return own->offered.refusals > 1 && registry_is_healthy(own);
+}
+
+static bool is_loopback(const char *host)
+{
+    struct hearsay_address address;
+    return address_from_host(host, &address) ? address_is_loopback(&address) || address_is_any(&address)
+                                             : lists_is_name(bytes_of_string(host), "localhost");
+}
+
+/* A service that has just stopped refuses too. So a refusal counts only if the check passes after it, and the next test is refused. */
+static void test_in_background(struct own *own)
+{
+    struct offered *o = &own->offered;
+    struct hearsay_address address = offered_address(own);
+    struct target target;
+    struct check *check = find_check_of_port(own, &target);
+
+    if (check == nullptr || !is_loopback(target.host) || address_is_loopback(&address)) {
+        o->due_ms = now_ms(own) + EVERY_MS;
+        return;
+    }
+    if (o->refusals == 1 && !check_has_succeeded(check)) {
+        return;
+    }
+
+    int result = offered_test(own);
+    if (result == OFFERED_PENDING) {
+        return;
+    }
+
+    o->refusals = result != ECONNREFUSED ? 0 : o->refusals == 0 ? 1 : 2;
+    o->due_ms = now_ms(own) + (o->refusals == 0 ? EVERY_MS : WHILE_REFUSED_MS);
+    if (o->refusals == 1) {
+        check_doubt(check);
+    }
+}
+
+static void report(const struct own *own)
+{
+    static const struct hearsay_problem_kind ineffective = {
+        "setting-ineffective", HEARSAY_WARNING, false,
+        "Let the service listen on the offered address, or register it with another address."};
+    struct hearsay_address address = offered_address(own);
+    char about[sizeof "service:" + HEARSAY_SERVICE_ID_MAX];
+
+    snprintf(about, sizeof about, "service:%s", own->d.id);
+    problem_seen(&ineffective, about, PROBLEM_MS,
+                 "The service %s is offered at %s, but refuses connections there. Its check passes only on loopback.", own->d.name,
+                 ADDRESS_TEXT(&address));
+}
+
+bool offered_watch(struct own *own)
+{
+    if (!registry_is_healthy(own)) {
+        if (own->drained == nullptr) { /* a drain makes its own tests */
+            offered_forget(own);
+        }
+        return false;
+    }
+    if (now_ms(own) < own->offered.due_ms) {
+        return false;
+    }
+
+    test_in_background(own);
+    if (offered_is_refused(own)) {
+        report(own);
+    }
+    return true;
+}

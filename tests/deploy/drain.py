@@ -1,0 +1,255 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# `hearsay service drain` on one host: when an instance comes back, and when it stays out.
+import json
+import os
+import shutil
+import signal
+import socket
+import sys
+import time
+
+from shop import ROOT, Gated, catalog, drain, healthy, reasons, start_hosts
+from stage import NET, Agent, call, play_side_by_side, skip, within
+
+
+def start_with_script(stage, script, **check):
+    config = stage.work / "shop.json"
+    config.write_text(json.dumps({"services": [{"name": "shop", "checks": [{"script": script, "interval": "1h", **check}]}]}))
+    agent = Agent(stage, "n1", 1, "--config-file", str(config)).start()
+    within("the shop is healthy", lambda: healthy(agent))
+    return agent
+
+
+def the_command_runs_after_the_delay_while_all_instances_are_out(stage):
+    [n1] = start_hosts(stage, 1)
+    n1.register({"name": "Shop", "id": "second"}, {"name": "other"})
+
+    began = time.time()
+    look = f"date +%s.%N; {sys.argv[1]} service list --rpc-addr {n1.ip}"
+    done = n1.call("service drain", "--delay", "600ms", "shop", "--", "sh", "-c", look)
+
+    assert done.returncode == 0 and "shop serves again" in done.stderr, done
+    started, _, other, shop = done.stdout.splitlines()
+    assert float(started) - began >= 0.6 and "1 of 1" in other and "0 of 2" in shop, done.stdout
+    within("both are back", lambda: healthy(n1) == ["n1", "n1"])
+
+
+def mistakes_change_nothing(stage):
+    [n1] = start_hosts(stage, 1)
+    for code, words, message in [(2, ["shop"], "then -- and a command"), (2, ["--keep", "x", "shop", "--", "true"], "--keep x"),
+                                 (2, ["shop", "ls", "-l"], "put -- before"), (1, ["shoq", "--", "true"], "no instance of the service 'shoq'"),
+                                 (1, ["shop", "--", "true && true"], "sh -c"), (1, ["shop", "--", "/"], "not an executable file")]:
+        done = n1.call("service drain", *words)
+        assert done.returncode == code and message in done.stderr, done
+    assert "maintenance" not in n1.run("service checks") and "is out" not in n1.log.read_text()
+
+
+def a_failed_command_leaves_it_out_until_a_good_drain_or_the_operator_ends_that(stage):
+    [n1] = start_hosts(stage, 1)
+    for remedy in lambda: drain(n1), lambda: n1.call("service maint", "shop", "--off"):
+        assert drain(n1, "--reason", "deploy v2", run="exit 7").returncode == 7
+        within("it has the reason", lambda: reasons(n1) == {"shop": "drain (deploy v2) failed: the command has exited with 7"})
+
+        assert remedy().returncode == 0
+        within("it is back", lambda: healthy(n1))
+
+
+def only_checks_that_begin_after_the_command_count(stage):
+    """The check has not noticed the fault, and its threshold would hide it."""
+    state = stage.work / "state"
+    state.write_text("0")
+    n1 = start_with_script(stage, f"echo says $(cat {state}); exit $(cat {state})", failure_threshold=1000)
+
+    for code, word in (2, "fails"), (1, "warns"):
+        done = drain(n1, "--timeout", "3s", run=f"echo {code} >{state}")
+        assert done.returncode == 1 and f"its check 'script' {word}: says {code}" in done.stderr, done
+        within("it has the reason", lambda: f"says {code}" in reasons(n1)["shop"])
+
+    assert drain(n1, run=f"(sleep 1; echo 0 >{state}) >/dev/null 2>&1 &").returncode == 0
+    within("it is back", lambda: healthy(n1))
+
+
+def a_run_that_began_before_the_command_ended_does_not_count(stage):
+    work = stage.work
+    (work / "state").write_text("0")
+    script = f"code=$(cat {work}/state); while [ -e {work}/hold ]; do touch {work}/held; sleep 0.1; done; exit $code"
+    n1 = start_with_script(stage, script, interval="200ms", timeout="5m", failure_threshold=1000)
+
+    (work / "hold").touch()
+    within("a run hangs", (work / "held").exists)
+    done = drain(n1, "--timeout", "4s", run=f"echo 2 >{work}/state; (sleep 1; rm {work}/hold) >/dev/null 2>&1 &")
+    assert done.returncode == 1, done
+
+
+def an_old_warning_does_not_block_a_deploy(stage):
+    n1 = start_with_script(stage, "exit 1")
+    assert drain(n1).returncode == 0
+
+
+def a_ttl_check_needs_a_new_report_and_each_instance_is_judged_alone(stage):
+    [n1] = start_hosts(stage, 1)
+    n1.register({"name": "shop", "id": "worker", "checks": [{"ttl": "1h"}]})
+    n1.run("service pass", "worker")
+
+    done = drain(n1, "--timeout", "1s")
+    assert done.returncode == 1 and "worker does not serve: its check 'ttl' has had no report" in done.stderr, done
+    within("only the worker is out", lambda: list(reasons(n1)) == ["worker"])
+
+    running = Gated(n1).await_command()
+    running.open_gate()
+    within("the drain has verified the other one", lambda: list(reasons(n1)) == ["worker"] and not running.command_runs())
+    n1.run("service pass", "worker")
+    assert running.wait() == 0
+
+
+def it_must_accept_connections_at_its_offered_address(stage):
+    hidden = stage.enter_context(socket.create_server((f"{NET}.9", 8000), backlog=1000))
+    [n1] = start_hosts(stage, 1, service={"name": "shop", "port": 8000, "checks": [{"tcp": "%s:%d" % hidden.getsockname()}]})
+
+    done = drain(n1, "--timeout", "3s")
+    assert done.returncode == 1 and f"no connection at its offered address {n1.ip}:8000 (Connection refused)" in done.stderr, done
+
+    stage.enter_context(socket.create_server((n1.ip, 8000)))
+    assert drain(n1).returncode == 0
+
+
+def an_operators_maintenance_outlasts_every_drain(stage):
+    [n1] = start_hosts(stage, 1)
+    for command, words in ("service maint", ["shop"]), ("maint", []):
+        n1.run(command, *words, "--reason", "drain")  # the very reason that a drain gives
+        done = drain(n1)
+        assert done.returncode == 0 and "stays in an operator's maintenance" in done.stderr, done
+        assert reasons(n1) == {"shop": "drain"}
+
+        running = Gated(n1, "--reason", "deploy").await_command()
+        n1.run(command, *words, "--off")
+        assert reasons(n1) == {"shop": "drain (deploy)"}, "the operator has put it back while the command runs"
+        n1.run(command, *words, "--reason", "new disk")
+        running.finish()
+        assert reasons(n1) == {"shop": "new disk"}
+
+        n1.run(command, *words, "--off")
+        assert healthy(n1)
+
+
+def a_signal_ends_the_command_and_leaves_it_out(stage):
+    [n1] = start_hosts(stage, 1)
+    for number, to_group in (signal.SIGINT, True), (signal.SIGTERM, False), (signal.SIGHUP, False), (signal.SIGKILL, False):
+        running = Gated(n1, start_new_session=True, preexec_fn=lambda: signal.signal(signal.SIGHUP, signal.SIG_DFL)).await_command()
+        (os.killpg if to_group else os.kill)(running.process.pid, number)
+
+        assert running.wait() in (128 + number, -signal.SIGKILL)
+        within("the command has ended", lambda: not running.command_runs())
+        within("the reason says so", lambda: "was interrupted" in reasons(n1)["shop"])
+
+    assert drain(n1).returncode == 0
+    within("it is back", lambda: healthy(n1))
+
+
+def drains_on_one_host_take_turns(stage):
+    [n1] = start_hosts(stage, 1)
+    first = Gated(n1, "--reason", "first").await_command()
+
+    done = drain(n1, "--wait", "0")
+    assert done.returncode == 1 and "another drain of shop is running on this host: drain (first)" in done.stderr, done
+    second = Gated(n1)
+    within("the second waits", second.is_waiting)
+
+    first.finish()
+    second.await_command().finish()
+
+
+def a_service_that_registers_anew_stays_out_until_it_serves(stage):
+    [n1] = start_hosts(stage, 1)
+    running = Gated(n1).await_command()
+    n1.run("service deregister", "shop")
+    n1.register({"name": "shop", "id": "next"})
+    assert reasons(n1) == {"next": "drain"}
+    running.finish()
+
+    done = drain(n1, "--timeout", "1s", run=f"{sys.argv[1]} service deregister --rpc-addr {n1.ip} next")
+    assert done.returncode == 1 and "has not registered again" in done.stderr, done
+
+
+def the_agent_may_restart_in_the_middle(stage):
+    (stage.work / "shop.json").write_text('{"services": [{"name": "shop"}]}')
+    for number, flags in (1, ["--data-dir", f"{stage.work}/data"]), (2, []):
+        agent = Agent(stage, "n1", number, "--config-file", f"{stage.work}/shop.json", *flags).start()
+        running = Gated(agent).await_command()
+
+        for how in signal.SIGKILL, signal.SIGTERM:
+            agent.stop(how)
+            agent.start()
+            within("it is out", lambda: reasons(agent) == {"shop": "drain"})
+        running.finish()
+        within("it is back", lambda: healthy(agent))
+
+
+def a_failed_drain_survives_a_crash_of_the_agent(stage):
+    [n1] = start_hosts(stage, 1, "--data-dir", f"{stage.work}/data")
+    assert drain(n1, run="false").returncode == 1
+    n1.run("service maint", "shop", "--reason", "new disk")
+
+    for how in signal.SIGKILL, signal.SIGTERM:
+        n1.stop(how)
+        n1.start()
+    assert drain(n1, run="true").returncode == 0 and reasons(n1) == {"shop": "new disk"}
+
+    n1.run("service maint", "shop", "--off")
+    assert drain(n1, run="false").returncode == 1
+    n1.register({"name": "other"})  # which waits for the disk
+    n1.stop(signal.SIGKILL)
+    n1.start()
+    within("it is still out", lambda: "exited with 1" in reasons(n1).get("shop", ""))
+
+
+def stored_drains_open(stage):
+    shutil.copytree(ROOT / "tests/deploy/samples/drained", stage.work / "data")
+    n1 = Agent(stage, "n1", 1, "--data-dir", f"{stage.work}/data").start()
+    stored = {"both": "new disk", "in-file": "drain was interrupted", "in-journal": "drain (deploy v2)"}
+    within("all are read", lambda: reasons(n1) == stored and len(catalog(n1)["services"]) == 4)
+
+    assert drain(n1).returncode == 0
+    within("only the operator's is left", lambda: reasons(n1) == {"both": "new disk"})
+
+
+def it_needs_the_token_and_finds_it_in_a_handler(stage):
+    token = stage.work / "rpc.token"
+    token.write_text("a-long-secret-for-this-test")
+    token.chmod(0o600)
+    (stage.work / "shop.json").write_text('{"services": [{"name": "shop"}]}')
+
+    handler = f"query:deploy={sys.argv[1]} service drain --rpc-addr {NET}.1 --delay 0 shop -- true"
+    n1 = Agent(stage, "n1", 1, "--config-file", f"{stage.work}/shop.json", "--rpc-auth", f"@{token}", "--event-handler", handler)
+    stage.spawn(n1.log, [sys.argv[1], "agent", *n1.flags])
+    within("n1 answers", lambda: n1.call("info", "--rpc-auth", f"@{token}").returncode == 0)
+
+    done = drain(n1, run="echo has run")
+    assert done.returncode == 1 and "--rpc-auth" in done.stderr and done.stdout == "", done
+    n1.run("query", "--rpc-auth", f"@{token}", "--batch", "1", "deploy")
+    within("the handler has drained it", lambda: "serves again after its drain" in n1.log.read_text())
+
+
+def another_user_cannot_drain(stage):
+    if os.geteuid() != 0:
+        skip("needs root")
+    [n1] = start_hosts(stage, 1)
+    stage.work.chmod(0o755)
+    program = shutil.copy(sys.argv[1], stage.work)
+
+    done = call([program, "service", "drain", "--rpc-addr", n1.ip, "shop", "--", "echo", "has run"], user=65534, cwd="/")
+    assert done.returncode == 1 and "trusted_users" in done.stderr and done.stdout == "", done
+    assert healthy(n1)
+
+
+play_side_by_side([
+    the_command_runs_after_the_delay_while_all_instances_are_out, mistakes_change_nothing,
+    a_failed_command_leaves_it_out_until_a_good_drain_or_the_operator_ends_that, only_checks_that_begin_after_the_command_count,
+    a_run_that_began_before_the_command_ended_does_not_count, an_old_warning_does_not_block_a_deploy,
+    a_ttl_check_needs_a_new_report_and_each_instance_is_judged_alone, it_must_accept_connections_at_its_offered_address,
+    an_operators_maintenance_outlasts_every_drain, a_signal_ends_the_command_and_leaves_it_out, drains_on_one_host_take_turns,
+    a_service_that_registers_anew_stays_out_until_it_serves, the_agent_may_restart_in_the_middle,
+    a_failed_drain_survives_a_crash_of_the_agent, stored_drains_open, it_needs_the_token_and_finds_it_in_a_handler,
+    another_user_cannot_drain])

@@ -1,0 +1,119 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# `hearsay service drain` keeps the service up, whatever the other hosts do. HEARSAY_LAST may name the program of the last release.
+import os
+import signal
+
+from shop import Gated, catalog, drain, healthy, reasons, start_hosts
+from stage import Agent, play_side_by_side, within
+
+
+def refusal(agent, *flags):
+    done = drain(agent, "--wait", "1s", *flags, run="echo has run")
+    assert done.returncode == 1 and done.stdout == "" and "lower --keep" in done.stderr, done
+    assert not reasons(agent)
+    return done.stderr
+
+
+def the_last_healthy_host_refuses_and_the_one_that_is_out_goes_ahead(stage):
+    n1, n2 = start_hosts(stage, 2)
+    assert "Start more instances" in refusal(n1, "--keep", "2")
+
+    assert drain(n2, "--reason", "deploy v2", run="false").returncode == 1
+    within("n1 knows", lambda: "failed" in reasons(n1, "n2").get("shop", ""))
+    assert "n2 is out (maintenance: drain (deploy v2) failed" in refusal(n1)
+    assert drain(n1, "--keep", "0", run="false").returncode == 1
+
+    assert drain(n2).returncode == 0
+    assert drain(n1).returncode == 0
+    within("both are back", lambda: healthy(n1) == ["n1", "n2"])
+
+
+def instances_count_and_not_hosts(stage):
+    n1, n2 = start_hosts(stage, 2)
+    n1.register({"name": "shop", "id": "second"}, {"name": "shop", "id": "spare", "standby": True})
+    within("n2 knows them", lambda: len(healthy(n2)) == 4)
+
+    assert drain(n2, "--keep", "3").returncode == 0
+    refusal(n1, "--keep", "2")
+
+
+def run_together(stage, count, keep, rounds):
+    hosts = start_hosts(stage, count)
+    for _ in range(rounds):
+        # A frozen agent holds its drain back, so they all begin in the same moment.
+        for host in hosts:
+            host.freeze()
+        left = [Gated(host, "--keep", str(keep)) for host in hosts]
+        within("all have connected", lambda: all(one.has_socket() for one in left))
+        for host in hosts:
+            host.thaw()
+
+        while left:
+            most = min(count - keep, len(left))
+            within(f"{most} go ahead, and the others wait", lambda: sum(one.has_begun() for one in left) >= most and
+                   all(one.has_begun() or one.is_waiting() for one in left))
+            running = [one for one in left if one.has_begun()]
+            assert len(running) == most, [one.agent.name for one in running]
+
+            running[0].finish()
+            left.remove(running[0])
+
+
+def of_two_drains_that_start_together_one_waits(stage):
+    run_together(stage, 2, keep=1, rounds=5)
+
+
+def of_five_only_as_many_go_ahead_as_keep_allows(stage):
+    run_together(stage, 5, keep=3, rounds=1)
+
+
+def a_host_that_does_not_answer_is_not_counted(stage):
+    """The catalog still shows its instance as healthy."""
+    n1, n2 = start_hosts(stage, 2, "--set", "suspicion_mult=1000")
+    n2.freeze()
+    assert "n2 is out (it does not answer)" in refusal(n1) and healthy(n1) == ["n1", "n2"]
+
+    waiting = Gated(n1)
+    n2.thaw()
+    waiting.await_command().finish()
+
+
+def a_failed_host_blocks_until_it_is_removed(stage):
+    n1, n2 = start_hosts(stage, 2)
+    n2.stop(signal.SIGKILL)
+    within("n2 has failed", lambda: healthy(n1) == ["n1"])
+    assert "force-leave" in refusal(n1)
+
+    n1.run("force-leave", "n2")
+    done = drain(n1)
+    assert done.returncode == 0 and "No other host has an instance" in done.stderr, done
+
+
+def an_agent_that_has_not_joined_does_not_take_itself_for_the_only_host(stage):
+    (stage.work / "shop.json").write_text('{"services": [{"name": "shop"}]}')
+    n1 = Agent(stage, "n1", 1, "--config-file", f"{stage.work}/shop.json", "--retry-join", Agent(stage, "n2", 2).ip).start()
+    done = drain(n1, "--wait", "0", run="echo has run")
+    assert done.returncode == 1 and done.stdout == "" and "may not know all instances" in done.stderr, done
+
+
+def a_member_of_the_last_release_counts_and_runs_no_handler(stage):
+    [n1] = start_hosts(stage, 1)
+    n2 = Agent(stage, "n2", 2, "--retry-join", n1.ip, "--event-handler", f"query=touch {stage.work}/handled")
+    n2.start(os.environ["HEARSAY_LAST"]).register({"name": "shop"})
+    within("n1 knows both", lambda: len(healthy(n1)) == 2 and "complete" not in catalog(n1))
+
+    assert drain(n1, "--wait", "20s").returncode == 0 and not (stage.work / "handled").exists()
+    assert "older than the command" in drain(n2).stderr
+
+    n2.run("service maint", "shop")
+    within("n1 knows", lambda: healthy(n1) == ["n1"])
+    refusal(n1)
+
+
+play_side_by_side([
+    the_last_healthy_host_refuses_and_the_one_that_is_out_goes_ahead, instances_count_and_not_hosts,
+    of_two_drains_that_start_together_one_waits, of_five_only_as_many_go_ahead_as_keep_allows, a_host_that_does_not_answer_is_not_counted,
+    a_failed_host_blocks_until_it_is_removed, an_agent_that_has_not_joined_does_not_take_itself_for_the_only_host,
+    *[a_member_of_the_last_release_counts_and_runs_no_handler] * ("HEARSAY_LAST" in os.environ)])
