@@ -249,8 +249,7 @@ void drains_adopt(struct own *own)
 {
     const struct drain *drain = find_by_name(own->registry, own->d.name);
     if (is_at_work(drain) && own->drained == nullptr) {
-        own->drained = must(strdup(drain->reason));
-        journal_compact(&own->registry->journal); /* a line would come before that of its registration */
+        take_out(own, drain->reason);
     }
 }
 

@@ -8,7 +8,6 @@
 #include "agent/services/own.h"
 
 #include "agent/config/target.h"
-#include "agent/log/problems.h"
 #include "common/address.h"
 
 #include <errno.h>
@@ -16,9 +15,6 @@
 #include <unistd.h>
 
 static constexpr uint64_t ATTEMPT_MS = 1200; /* the system repeats a lost SYN after a second */
-static constexpr uint64_t EVERY_MS = 30000;
-static constexpr uint64_t WHILE_REFUSED_MS = 3000;
-static constexpr uint64_t PROBLEM_MS = 8000; /* longer than the time between two looks */
 static constexpr uint32_t SOCKETS_MAX = 32;
 
 static uint64_t now_ms(const struct own *own)
@@ -41,8 +37,7 @@ struct hearsay_address offered_address(const struct own *own)
     return address;
 }
 
-/* The first check that connects to the service's own port, or nullptr. */
-static struct check *find_check_of_port(const struct own *own, struct target *target)
+struct check *offered_find_check(const struct own *own, struct target *target)
 {
     for (size_t i = 0; i < own->d.check_count; i++) {
         const struct check_definition *d = &own->d.checks[i];
@@ -131,7 +126,7 @@ int offered_test(struct own *own)
     struct hearsay_address address = offered_address(own);
     bool is_idle = own->offered.attempt == OFFERED_IDLE;
 
-    if (is_idle && (find_check_of_port(own, &(struct target){}) == nullptr || is_of_another_host(&address))) {
+    if (is_idle && (offered_find_check(own, &(struct target){}) == nullptr || is_of_another_host(&address))) {
         return 0;
     }
     if (is_idle && own->registry->offered_sockets >= SOCKETS_MAX) {
@@ -154,79 +149,4 @@ void offered_forget(struct own *own)
 {
     hang_up(own);
     own->offered = (struct offered){};
-}
-
-/* ---- in the background ---- */
-
-bool offered_is_refused(const struct own *own)
-{
-    return own->offered.refusals > 1 && registry_is_healthy(own);
-}
-
-static bool is_loopback(const char *host)
-{
-    struct hearsay_address address;
-    return address_from_host(host, &address) ? address_is_loopback(&address) || address_is_any(&address)
-                                             : lists_is_name(bytes_of_string(host), "localhost");
-}
-
-/* A service that has just stopped refuses too. So a refusal counts only if the check passes after it, and the next test is refused. */
-static void test_in_background(struct own *own)
-{
-    struct offered *o = &own->offered;
-    struct hearsay_address address = offered_address(own);
-    struct target target;
-    struct check *check = find_check_of_port(own, &target);
-
-    if (check == nullptr || !is_loopback(target.host) || address_is_loopback(&address)) {
-        o->due_ms = now_ms(own) + EVERY_MS;
-        return;
-    }
-    if (o->refusals == 1 && !check_has_succeeded(check)) {
-        return;
-    }
-
-    int result = offered_test(own);
-    if (result == OFFERED_PENDING) {
-        return;
-    }
-
-    o->refusals = result != ECONNREFUSED ? 0 : o->refusals == 0 ? 1 : 2;
-    o->due_ms = now_ms(own) + (o->refusals == 0 ? EVERY_MS : WHILE_REFUSED_MS);
-    if (o->refusals == 1) {
-        check_doubt(check);
-    }
-}
-
-static void report(const struct own *own)
-{
-    static const struct hearsay_problem_kind ineffective = {
-        "setting-ineffective", HEARSAY_WARNING, false,
-        "Let the service listen on the offered address, or register it with another address."};
-    struct hearsay_address address = offered_address(own);
-    char about[sizeof "service:" + HEARSAY_SERVICE_ID_MAX];
-
-    snprintf(about, sizeof about, "service:%s", own->d.id);
-    problem_seen(&ineffective, about, PROBLEM_MS,
-                 "The service %s is offered at %s, but refuses connections there. Its check passes only on loopback.", own->d.name,
-                 ADDRESS_TEXT(&address));
-}
-
-bool offered_watch(struct own *own)
-{
-    if (!registry_is_healthy(own)) {
-        if (own->drained == nullptr) { /* a drain makes its own tests */
-            offered_forget(own);
-        }
-        return false;
-    }
-    if (now_ms(own) < own->offered.due_ms) {
-        return false;
-    }
-
-    test_in_background(own);
-    if (offered_is_refused(own)) {
-        report(own);
-    }
-    return true;
 }

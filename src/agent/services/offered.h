@@ -13,7 +13,9 @@
 
 #define OFFERED_PENDING (-1)
 
+struct check;
 struct own;
+struct target;
 
 /* A part of struct own. */
 struct offered {
@@ -25,10 +27,14 @@ struct offered {
 };
 
 struct hearsay_address offered_address(const struct own *own);
+/* The first check that connects to the service's own port, or nullptr. */
+struct check *offered_find_check(const struct own *own, struct target *target);
 /* Begins the test, or goes on with it. Returns OFFERED_PENDING, an errno, or 0 if the service accepts or cannot be tested. */
 [[nodiscard]] int offered_test(struct own *own);
 /* Drops the test that is under way, and the results of earlier ones. */
 void offered_forget(struct own *own);
+
+/* ---- offered_watch.c ---- */
 
 /* Call it about once a second. It tests a healthy service now and then, and reports the problem. Returns whether it had work to do. */
 bool offered_watch(struct own *own);
