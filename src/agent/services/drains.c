@@ -50,8 +50,6 @@ static void mark(struct own *own, const char *reason)
         return;
     }
 
-    log_put(LOG_INFO, "agent: service '%s' %s%s", own->d.id,
-            reason == nullptr ? "serves again after its drain" : "is out: ", reason == nullptr ? "" : reason);
     (void)registry_set_drained(r, own->d.id, reason);
     registry_keep_drained(r, own);
 
@@ -90,7 +88,7 @@ static void explain_check(const struct check *check, struct text *fault)
 }
 
 /* Appends why it does not serve yet, if that is so. */
-static void examine(struct own *own, struct text *fault)
+static void examine(struct own *own, struct slice *slice, struct text *fault)
 {
     for (size_t i = 0; i < own->d.check_count; i++) {
         if (!has_passed(own->checks[i])) {
@@ -109,7 +107,7 @@ static void examine(struct own *own, struct text *fault)
         return;
     }
 
-    int error = offered_test(own);
+    int error = slice_is_over(slice) ? OFFERED_PENDING : offered_test(own);
     if (error != 0) {
         struct hearsay_address address = offered_address(own);
         text_printf(fault, "it accepts no connection at its offered address %s (%s)", ADDRESS_TEXT(&address),
@@ -117,10 +115,10 @@ static void examine(struct own *own, struct text *fault)
     }
 }
 
-static void verify(struct own *own, struct drain_report *report)
+static void verify(struct own *own, struct slice *slice, struct drain_report *report)
 {
     struct text fault = {};
-    examine(own, &fault);
+    examine(own, slice, &fault);
 
     if (fault.size == 0) {
         mark(own, nullptr);
@@ -139,7 +137,8 @@ static void doubt_checks(struct own *own)
     }
 }
 
-static void advance(struct own *own, const struct drain_request *request, bool is_new_stage, struct drain_report *report)
+static void advance(struct own *own, const struct drain_request *request, bool is_new_stage, struct slice *slice,
+                    struct drain_report *report)
 {
     if (request->stage == DRAIN_OUT) {
         take_out(own, request->reason);
@@ -147,7 +146,7 @@ static void advance(struct own *own, const struct drain_request *request, bool i
         if (is_new_stage) {
             doubt_checks(own);
         }
-        verify(own, report);
+        verify(own, slice, report);
     } else if (request->stage == DRAIN_FAILED && own->drained != nullptr) {
         mark(own, request->reason);
         offered_forget(own);
@@ -189,14 +188,22 @@ void drains_step(struct registry *r, const struct drain_request *request, struct
     bool is_new_stage = drain->stage != request->stage;
     drain->stage = request->stage;
 
+    struct slice slice = {};
+    uint32_t was_drained = 0;
     *report = (struct drain_report){.maintenance = r->maintenance};
     for (struct own *own = r->first; own != nullptr; own = own->next) {
         if (covers(drain, own)) {
-            advance(own, request, is_new_stage, report);
+            was_drained += own->drained != nullptr;
+            advance(own, request, is_new_stage, &slice, report);
             add_to_report(own, report);
         }
     }
 
+    if (is_new_stage && (request->stage == DRAIN_OUT || request->stage == DRAIN_FAILED)) {
+        log_put(LOG_INFO, "agent: service '%s' is out: %s", drain->name, request->reason);
+    } else if (was_drained > 0 && report->drained == 0) {
+        log_put(LOG_INFO, "agent: service '%s' serves again after its drain", drain->name);
+    }
     if (is_new_stage && r->journal.lines.size > 0) {
         journal_sync(&r->journal, on_saved, nullptr);
     }
@@ -220,14 +227,11 @@ void drains_forget(struct registry *r, const void *client)
         return;
     }
 
-    char *reason = text_format("%s was interrupted", drain->reason);
-    for (struct own *own = r->first; own != nullptr && is_at_work(drain) && r->agent->state == AGENT_IS_RUNNING; own = own->next) {
-        if (covers(drain, own)) {
-            advance(own, &(struct drain_request){.reason = reason, .stage = DRAIN_FAILED}, true, nullptr);
-        }
+    if (is_at_work(drain) && r->agent->state == AGENT_IS_RUNNING) {
+        char *reason = text_format("%s was interrupted", drain->reason);
+        drains_step(r, &(struct drain_request){client, drain->name, reason, DRAIN_FAILED}, &(struct drain_report){});
+        free(reason);
     }
-
-    free(reason);
     free_drain(r, drain);
 }
 

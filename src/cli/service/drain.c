@@ -109,6 +109,7 @@ static int await_service(struct drain *d)
     uint64_t began_ms = drain_now_ms(), connection = UINT64_MAX;
 
     for (uint64_t pause_ms = 10; d->signal == 0; pause_ms = pause_ms * 2 < DRAIN_POLL_MS ? pause_ms * 2 : DRAIN_POLL_MS) {
+        uint64_t were_drained = d->state.drained;
         bool is_answered = verify(d, &connection);
         if (is_answered && d->state.instances > 0 && d->state.drained == 0) {
             return EXIT_DONE;
@@ -122,7 +123,7 @@ static int await_service(struct drain *d)
                                                : d->state.fault);
             return give_up(d, EXIT_FAILED, cause);
         }
-        drain_pause(d, pause_ms);
+        drain_pause(d, d->state.drained < were_drained ? 0 : pause_ms); /* the agent verifies many instances in portions */
     }
     return give_up_after_signal(d);
 }
