@@ -18,7 +18,7 @@ from stage import NET, PATIENCE_S, Agent, call, need, play_side_by_side, soon, w
 
 
 def ask_systemd_gives_up_and_names_the_unit(stage):
-    script = install_script("ask-systemd", stage.work / "bin", {"/run/hearsay": stage.work, "timeout 60": "timeout 1"})
+    script = install_script("ask-systemd", stage.work / "bin", {"/run/hearsay": stage.work, "foreground 60": "foreground 1"})
     done = call([script, "restart", "shop"])
     assert done.returncode == 1 and "restart@shop.path" in done.stdout, done
     assert not (stage.work / "restart-shop").exists(), "enabling the unit later would restart the service without a drain"
