@@ -136,6 +136,7 @@ void evidence_read(struct evidence *e, const char *member, const json_t *documen
     }
 
     read_notes(e, observer, CAUSE_SERVICE_VANISHED, json_object_get(document, "vanished_services"), written_ms);
+    read_notes(e, observer, CAUSE_CHECK_FLAPPING, json_object_get(document, "flapping_checks"), written_ms);
     read_notes(e, observer, CAUSE_ORPHAN, json_object_get(document, "orphaned_scripts"), written_ms);
     read_notes(e, observer, CAUSE_WATCH_FAILED, json_object_get(document, "failed_watches"), written_ms); /* of members that run 0.13.0 */
     read_notes(e, observer, CAUSE_HANDLER_TIMEOUT, json_object_get(document, "timed_out_handlers"), written_ms);

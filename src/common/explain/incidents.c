@@ -241,6 +241,7 @@ const struct incident_rule incident_rules[] = {
     {"disk-full", .of_facts = find_reported, CAUSE_DISK_FULL, FACTS(DISK_FULL)},
     {"wrong-clocks", .of_cluster = find_wrong_clocks},
     {"service-vanished", .of_facts = find_notes, CAUSE_SERVICE_VANISHED, FACTS(NOTE)},
+    {"check-flapping", .of_facts = find_notes, CAUSE_CHECK_FLAPPING, FACTS(NOTE)},
     {"handler-failing", .of_facts = find_reported, CAUSE_HANDLER_FAILING, FACTS(HANDLER)},
     {"failed-watch", .of_facts = find_reported, CAUSE_WATCH_FAILED, FACTS(WATCH_FAILED)},
     {"orphan", .of_facts = find_notes, CAUSE_ORPHAN, FACTS(NOTE)},
