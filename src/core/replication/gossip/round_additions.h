@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * What hearsay adds to the rounds of store_gossip.c. Each question names the answer of the paper. To follow the paper, assume that answer,
- * and skip the notifications, whose names contain "on".
+ * and skip the notifications, whose names contain "_on_".
  */
 #ifndef HEARSAY_REPLICATION_ROUND_ADDITIONS_H
 #define HEARSAY_REPLICATION_ROUND_ADDITIONS_H
