@@ -38,7 +38,7 @@ static void answer_with_document(struct hearsay_node *node, const struct hearsay
     struct reader r = reader_of(query->payload);
     bool is_known = msgpack_get_array(&r) >= 4 && msgpack_get_uint(&r, UINT64_MAX) == DOCUMENT_VERSION;
     bool has_it = msgpack_is(msgpack_get_raw(&r), "problems");
-    msgpack_skip(&r); /* the stamp */
+    msgpack_skip(&r);                                                    /* the stamp */
     if (!is_known || msgpack_get_uint(&r, UINT64_MAX) > 0 || r.is_bad) { /* there is only the first page */
         return;
     }

@@ -217,7 +217,8 @@ static void on_channel_ack(struct direct *d, struct turn *turn, struct channel *
     }
 
     if ((flags & DIRECT_REFUSED) != 0) {
-        end_channel(d, turn, c, (flags & DIRECT_NEVER) != 0 ? "the member has the small core, which takes no messages" : ANSWERS_NO_MESSAGES);
+        end_channel(d, turn, c,
+                    (flags & DIRECT_NEVER) != 0 ? "the member has the small core, which takes no messages" : ANSWERS_NO_MESSAGES);
         return;
     }
 

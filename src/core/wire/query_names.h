@@ -8,7 +8,7 @@
 
 #define VITALS_QUERY "hearsay-vitals"
 #define DOCUMENT_QUERY "hearsay-document"
-#define DOCUMENT_VERSION 1 /* of its payload and its answer */
+#define DOCUMENT_VERSION 1         /* of its payload and its answer */
 #define RECALL_QUERY "hearsay-why" /* its payload is the name of the member */
 #define HEARING_QUERY "hearsay-spread"
 #define ITEM_QUERY "hearsay-item" /* HEARSAY_ITEM_QUERY of items_uv.h */
