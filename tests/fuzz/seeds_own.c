@@ -328,6 +328,7 @@ void seeds_own(void)
                                 "{\"backup\":1}", "[\n\t{\n\t\t\"key\": \"}\",\n\t\t\"value\": \"\"\n\t},\n\t{}\n]\n", NULL});
     texts("address", -1, (const char *const[]){"10.0.0.1:7946", "[::1]:1", "fe80::1", "web-7:80", ":80", "127.053.1.1", "10.0.0.0/8", NULL});
     texts("span", -1, (const char *const[]){"1h30m", " 250ms ", "1.5 s", "30", "7d", "0", "10us", NULL});
+    texts("share", -1, (const char *const[]){"7", " -3\r\n", "+9223372036854775807", "1.5", NULL});
     texts("check_script", -1, (const char *const[]){"cd /etc && ./check\n./check: line 2: fork: retry\n", " one\rtwo\n\n", "\n", NULL});
     expressions();
     texts("definition", -1,

@@ -50,4 +50,9 @@ await api.deregister({ path: { id: "worker-1" } });
 const refusal = await api.report({ ...health, throwOnError: false });
 expect([refusal.response?.status, refusal.error?.error.endsWith("register it again")], [404, true]);
 
+await api.addToCounter({ path: { name: "hits" }, query: { ttl: "1m" }, body: 5 });
+expect(Number((await api.readCounter({ path: { name: "hits" } })).data?.total), 5);
+await api.setGauge({ path: { name: "load" }, body: -3 });
+expect(Number((await api.readGauge({ path: { name: "load" }, query: { partial: true } })).data?.least), -3);
+
 process.exit(0); // the streams are still open

@@ -1,0 +1,408 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See totals.h: keeps the shares in memory and their entries in the store equal.
+ */
+#include "driver/totals/totals.h"
+
+#include "core/base/bytes.h"
+
+#include <inttypes.h>
+#include <stdckdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+constexpr uint32_t TOTALS_INTERVAL_MAX_MS = 1000;
+constexpr uint64_t TOTALS_SPREAD_US = 1000000; /* a younger write may not have reached anybody yet */
+
+void totals_init(struct totals *t, struct totals_host host, const struct hearsay_options *options, uint64_t life)
+{
+    bool has_store = options->store != 0;
+    *t = (struct totals){.host = host, .has_store = has_store, .interval_ms = options->store_interval_ms, .must_sweep = has_store};
+    snprintf(t->owners[TOTAL_COUNTER], sizeof t->owners[0], "%016" PRIx64, life);
+    snprintf(t->owners[TOTAL_GAUGE], sizeof t->owners[0], "%s", options->name);
+
+    pthread_mutex_init(&t->shares.lock, nullptr);
+    t->shares.wake = host.wake;
+    t->shares.host = host.context;
+    t->shares.closed = has_store ? HEARSAY_OK : HEARSAY_ERR_STORE_OFF;
+    t->shares.is_due = has_store;
+}
+
+void totals_deinit(struct totals *t)
+{
+    shares_deinit(&t->shares);
+    free(t->kept_sums);
+}
+
+static void lock_shares(struct totals *t)
+{
+    pthread_mutex_lock(&t->shares.lock);
+}
+
+static void unlock_shares(struct totals *t)
+{
+    pthread_mutex_unlock(&t->shares.lock);
+}
+
+static struct share *find_share(struct totals *t, enum total_kind kind, struct hearsay_bytes name)
+{
+    lock_shares(t);
+    struct share *share = shares_find(&t->shares, kind, name);
+    unlock_shares(t);
+    return share;
+}
+
+static struct share *next_share(struct totals *t, const struct share *previous)
+{
+    lock_shares(t);
+    struct share *share = shares_next(&t->shares, previous);
+    unlock_shares(t);
+    return share;
+}
+
+static void remove_share(struct totals *t, struct share *share)
+{
+    t->writing -= share->ticket != 0;
+    lock_shares(t);
+    shares_remove(&t->shares, share);
+    unlock_shares(t);
+}
+
+/* Returns false unless the key has the form of a share of this kind. */
+static bool split_key(struct hearsay_bytes key, enum total_kind kind, struct hearsay_bytes *name, struct hearsay_bytes *owner)
+{
+    size_t start = strlen(totals_prefix(kind));
+    const uint8_t *slash = bytes_begin_with(key, totals_prefix(kind)) ? memchr(key.data + start, '/', key.size - start) : nullptr;
+    if (slash == nullptr) {
+        return false;
+    }
+
+    *name = bytes_of(key.data + start, (size_t)(slash - key.data) - start);
+    *owner = bytes_of(slash + 1, key.size - start - name->size - 1);
+    return shares_is_name(*name);
+}
+
+/* ---- writing ---- */
+
+/* The share stays in memory, and is written again after the interval. */
+static void note_refusal(struct totals *t, struct share *share, hearsay_err err)
+{
+    lock_shares(t);
+    share->is_changed = t->shares.is_due = true;
+    shares_set_refusal(&t->shares, share, err);
+    unlock_shares(t);
+}
+
+static hearsay_err write_share(struct totals *t, uint64_t now, struct share *share, uint32_t copies)
+{
+    lock_shares(t);
+    int64_t value = share->value;
+    uint64_t ttl_ms = share->ttl_ms;
+    share->is_changed = false;
+    unlock_shares(t);
+
+    char room[HEARSAY_KEY_MAX], text[24];
+    uint32_t ticket = 0;
+    snprintf(text, sizeof text, "%" PRId64, value);
+    struct hearsay_bytes key = totals_key(room, share->kind, share->name, t->owners[share->kind]);
+    hearsay_err err = t->host.write(t->host.context, &(struct totals_write){key, bytes_of_string(text), ttl_ms, copies}, &ticket);
+    if (err != HEARSAY_OK) {
+        note_refusal(t, share, err);
+        return err;
+    }
+
+    t->writing += share->ticket == 0;
+    share->ticket = ticket;
+    share->writing = value;
+    share->written_at = now;
+    return HEARSAY_OK;
+}
+
+static bool is_changed(struct totals *t, const struct share *share)
+{
+    lock_shares(t);
+    bool is_so = share->is_changed;
+    unlock_shares(t);
+    return is_so;
+}
+
+/* A share waits for the end of its previous write, so a slow disk gets no backlog. Returns whether it has tried to write. */
+static bool write_changed(struct totals *t, uint64_t now)
+{
+    bool has_tried = false;
+    for (struct share *share = nullptr; (share = next_share(t, share)) != nullptr;) {
+        if (share->ticket == 0 && is_changed(t, share)) {
+            (void)write_share(t, now, share, 1);
+            has_tried = true;
+        }
+    }
+    return has_tried;
+}
+
+/* If a member that we have forgotten still runs, it will write its gauge again. */
+static bool is_abandoned(struct totals *t, struct hearsay_bytes key)
+{
+    struct hearsay_bytes name, owner;
+    if (!split_key(key, TOTAL_GAUGE, &name, &owner)) {
+        return false;
+    }
+    if (bytes_equal(owner, bytes_of_string(t->owners[TOTAL_GAUGE]))) {
+        return find_share(t, TOTAL_GAUGE, name) == nullptr;
+    }
+    return t->has_reaped && totals_status_of(t->host.node, owner) == HEARSAY_NONE;
+}
+
+/* Deletes the gauges that nobody holds. A joining node must wait, because a former process may still run under its name. */
+static bool sweep_gauges(struct totals *t)
+{
+    if (!t->must_sweep || hearsay_check_action(t->host.node, HEARSAY_ACTION_DENY) != HEARSAY_OK) {
+        return false;
+    }
+
+    char room[HEARSAY_KEY_MAX];
+    struct hearsay_bytes prefix = bytes_of_string(totals_prefix(TOTAL_GAUGE)), after = {};
+    uint32_t writes = 0, ticket = 0;
+    for (struct hearsay_entry entry; hearsay_next_entry(t->host.node, prefix, &after, &entry);) {
+        after = bytes_of(memcpy(room, entry.key.data, entry.key.size), entry.key.size); /* a delete may move the entry */
+        if (!is_abandoned(t, after)) {
+            continue;
+        }
+        if (t->host.write(t->host.context, &(struct totals_write){.key = after}, &ticket) != HEARSAY_OK) {
+            t->shares.is_due = true;
+            return true;
+        }
+        t->sweep_ticket = ticket - writes;
+        t->sweep_writes = ++writes;
+    }
+
+    t->must_sweep = t->has_reaped = false;
+    return writes > 0;
+}
+
+uint64_t totals_deadline(const struct totals *t)
+{
+    return t->shares.is_due && t->shares.closed == HEARSAY_OK ? t->write_at : UINT64_MAX;
+}
+
+void totals_tick(struct totals *t, uint64_t now)
+{
+    if (now < totals_deadline(t)) {
+        return;
+    }
+
+    lock_shares(t); /* a change that has seen is_due ends before this */
+    t->shares.is_due = false;
+    unlock_shares(t);
+
+    bool has_swept = sweep_gauges(t);
+    if (write_changed(t, now) || has_swept) {
+        t->write_at = now + (uint64_t)(t->interval_ms < TOTALS_INTERVAL_MAX_MS ? t->interval_ms : TOTALS_INTERVAL_MAX_MS) * 1000;
+    }
+}
+
+hearsay_err totals_change(struct totals *t, uint64_t now, const struct total_change *change)
+{
+    if (!t->has_store) {
+        return HEARSAY_ERR_STORE_OFF;
+    }
+
+    bool is_new = find_share(t, change->kind, change->name) == nullptr;
+    hearsay_err err = shares_change(&t->shares, change);
+    if (err != HEARSAY_OK || !is_new) {
+        return err;
+    }
+
+    struct share *share = find_share(t, change->kind, change->name);
+    err = write_share(t, now, share, 1);
+    if (err != HEARSAY_OK) {
+        remove_share(t, share);
+    }
+    return err;
+}
+
+static bool refuse_changes(struct totals *t)
+{
+    lock_shares(t);
+    bool was_open = t->shares.closed == HEARSAY_OK;
+    t->shares.closed = was_open ? HEARSAY_ERR_LEFT : t->shares.closed;
+    unlock_shares(t);
+    return was_open;
+}
+
+bool totals_close(struct totals *t, uint64_t now, uint32_t copies)
+{
+    if (!refuse_changes(t)) {
+        return false;
+    }
+
+    for (struct share *next, *share = next_share(t, nullptr); share != nullptr; share = next) {
+        next = next_share(t, share);
+        if (share->kind == TOTAL_GAUGE) {
+            remove_share(t, share);
+            t->must_sweep = true;
+        } else if (share->is_changed || (copies > 1 && now < share->written_at + TOTALS_SPREAD_US)) {
+            (void)write_share(t, now, share, copies);
+        }
+    }
+    return sweep_gauges(t) || t->writing > 0;
+}
+
+bool totals_has_unwritten(struct totals *t)
+{
+    struct share *share = next_share(t, nullptr);
+    while (share != nullptr && (share->kind != TOTAL_COUNTER || !share->is_changed)) {
+        share = next_share(t, share);
+    }
+    return share != nullptr;
+}
+
+/* ---- following the store ---- */
+
+/* A counter's entry may expire, or be deleted or restored. The share then goes on from there, with the counts that were not written yet. */
+static void follow_counter(struct totals *t, struct hearsay_bytes name, bool has_entry, int64_t stored)
+{
+    struct share *share = shares_find(&t->shares, TOTAL_COUNTER, name);
+    if (share == nullptr && has_entry) {
+        share = shares_insert(&t->shares, TOTAL_COUNTER, name);
+    }
+    if (share == nullptr || share->ticket != 0) {
+        return;
+    }
+
+    int64_t value;
+    if (!has_entry && !share->is_changed) {
+        shares_remove(&t->shares, share);
+    } else if (!ckd_sub(&value, share->value, share->stored) && !ckd_add(&value, value, stored)) {
+        share->value = value;
+        share->stored = stored;
+    }
+}
+
+/* A gauge is what its member says, so an entry that differs is replaced. One that a former process has left is deleted. */
+static void follow_gauge(struct totals *t, struct hearsay_bytes name, bool has_entry, int64_t stored)
+{
+    struct share *share = shares_find(&t->shares, TOTAL_GAUGE, name);
+    if (share == nullptr && has_entry) {
+        t->must_sweep = t->shares.is_due = true;
+    } else if (share != nullptr && share->ticket == 0 && (!has_entry || stored != share->stored)) {
+        share->is_changed = t->shares.is_due = true;
+    }
+}
+
+static void follow_entry(struct totals *t, enum total_kind kind, struct hearsay_bytes name)
+{
+    char room[HEARSAY_KEY_MAX];
+    struct hearsay_entry entry;
+    int64_t stored = 0;
+    bool has_entry = hearsay_get(t->host.node, totals_key(room, kind, name, t->owners[kind]), &entry);
+    if (has_entry && !totals_parse(entry.value, &stored)) {
+        return; /* reads report the damage, and the share's next write repairs it */
+    }
+
+    lock_shares(t);
+    (kind == TOTAL_COUNTER ? follow_counter : follow_gauge)(t, name, has_entry, stored);
+    unlock_shares(t);
+}
+
+static void follow_all(struct totals *t)
+{
+    for (struct share *next, *share = next_share(t, nullptr); share != nullptr; share = next) {
+        next = next_share(t, share);
+        follow_entry(t, share->kind, share->name);
+    }
+    t->must_sweep = t->shares.is_due = true;
+}
+
+static void follow_key(struct totals *t, enum total_kind kind, struct hearsay_bytes key)
+{
+    struct hearsay_bytes name, owner;
+    if (split_key(key, kind, &name, &owner) && bytes_equal(owner, bytes_of_string(t->owners[kind]))) {
+        follow_entry(t, kind, name);
+    }
+}
+
+static void follow_changes(struct totals *t)
+{
+    struct hearsay_entry entry;
+    for (enum hearsay_change change; (change = hearsay_next_change(t->host.node, bytes_of_string("_"), &t->change, &entry));) {
+        if (change == HEARSAY_CHANGE_TOO_OLD) {
+            follow_all(t);
+        } else {
+            follow_key(t, TOTAL_COUNTER, entry.key);
+            follow_key(t, TOTAL_GAUGE, entry.key);
+        }
+    }
+}
+
+static void end_write(struct totals *t, struct share *share, bool is_stored)
+{
+    t->writing--;
+    share->ticket = 0;
+    if (!is_stored) {
+        note_refusal(t, share, HEARSAY_ERR_STORE_FULL);
+        return;
+    }
+
+    share->stored = share->writing;
+    lock_shares(t);
+    shares_set_refusal(&t->shares, share, HEARSAY_OK);
+    if (share->is_changed) {
+        t->shares.is_due = true;
+    }
+    unlock_shares(t);
+    follow_entry(t, share->kind, share->name);
+}
+
+static bool take_write_done(struct totals *t, const struct hearsay_event *done)
+{
+    if (done->ticket - t->sweep_ticket < t->sweep_writes) {
+        if (!done->is_ok) {
+            t->must_sweep = t->shares.is_due = true;
+        }
+        return true;
+    }
+    if (t->writing == 0) {
+        return false;
+    }
+
+    lock_shares(t);
+    struct share *share = shares_next(&t->shares, nullptr);
+    while (share != nullptr && share->ticket != done->ticket) {
+        share = shares_next(&t->shares, share);
+    }
+    unlock_shares(t);
+
+    if (share != nullptr) {
+        end_write(t, share, done->copies > 0);
+    }
+    return share != nullptr;
+}
+
+bool totals_on_event(struct totals *t, const struct hearsay_event *event)
+{
+    if (!t->has_store) {
+        return false;
+    }
+
+    t->member_events += event->member.name != nullptr;
+    switch (event->type) {
+    case HEARSAY_PUT_DONE:
+        return take_write_done(t, event);
+    case HEARSAY_ENTRY_CHANGED:
+        follow_changes(t);
+        break;
+    case HEARSAY_MEMBER_REAP:
+        t->has_reaped = t->must_sweep = t->shares.is_due = true;
+        break;
+    case HEARSAY_STATE_CHANGED:
+        if (event->number >= HEARSAY_STATE_LEAVING) {
+            (void)refuse_changes(t);
+        } else if (t->must_sweep) {
+            t->shares.is_due = true;
+        }
+        break;
+    default:
+        break;
+    }
+    return false;
+}

@@ -1,0 +1,398 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Counters and gauges in virtual time. This file is the host of driver/totals/totals.h, as the driver is on real sockets.
+ */
+#include "../lib/story.h"
+
+#include "driver/totals/totals.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+constexpr unsigned NODES = 6;
+constexpr unsigned LIVES_MAX = 64;
+constexpr unsigned STEP_MS = 20;
+constexpr unsigned RECENT = 1100 / STEP_MS; /* steps whose counts a crash may lose: an interval, and the way of one write */
+
+/* One run of a process. */
+struct life {
+    int64_t added, safe; /* `safe` is what must survive */
+    int64_t recent[RECENT];
+    int64_t load; /* 0 = it has set no gauge */
+};
+
+static struct process {
+    struct host *host;
+    struct totals totals;
+    struct life *life; /* nullptr while it is down */
+    bool is_leaving, has_left;
+    unsigned writes;
+} processes[NODES];
+
+static struct life lives[LIVES_MAX];
+static unsigned life_count, steps;
+static struct hearsay_options options;
+static struct rng chance;
+static void (*tell_story)(void *context, struct host *host, const struct hearsay_event *event);
+
+/* ---- the host ---- */
+
+static hearsay_err write_entry(void *context, const struct totals_write *w, uint32_t *ticket)
+{
+    struct process *p = context;
+    p->writes++;
+    return w->value.data == nullptr ? hearsay_delete(p->host->node, host_now(p->host), w->key, 1, ticket)
+                                    : hearsay_put(p->host->node, host_now(p->host), w->key, w->value, w->ttl_ms, w->copies, ticket);
+}
+
+static bool wake(void *)
+{
+    return true; /* each step looks at the deadline */
+}
+
+static void on_event(void *context, struct host *host, const struct hearsay_event *event)
+{
+    struct process *p = &processes[host->number];
+    p->has_left |= event->type == HEARSAY_LEAVE_DONE;
+    if (p->life == nullptr || !totals_on_event(&p->totals, event)) {
+        tell_story(context, host, event);
+    }
+}
+
+static void begin_life(struct story *c, unsigned i)
+{
+    struct process *p = &processes[i];
+    *p = (struct process){.host = host_of(c, n(i + 1)), .life = &lives[life_count]};
+    *p->life = (struct life){};
+    options.name = p->host->name;
+    totals_init(&p->totals, (struct totals_host){p, p->host->node, write_entry, wake}, &options, life_count++);
+}
+
+static void end_life(struct story *c, unsigned i)
+{
+    struct process *p = &processes[i];
+    p->life->safe = p->has_left ? p->life->added : p->life->recent[steps % RECENT];
+    p->life = nullptr;
+    totals_deinit(&p->totals);
+    crash(c, n(i + 1));
+}
+
+static void begin_leave(struct story *c, unsigned i)
+{
+    processes[i].is_leaving = true;
+    (void)totals_close(&processes[i].totals, host_now(processes[i].host), 1);
+    leave(c, n(i + 1));
+}
+
+static void come_back(struct story *c, unsigned i)
+{
+    restart(c, n(i + 1));
+    begin_life(c, i);
+    join(c, n(i + 1), from_to(1, NODES) & except(n(i + 1)));
+}
+
+static void amend(struct story *, struct hearsay_options *o, unsigned)
+{
+    o->store = 1;
+    o->store_durable = options.store_durable;
+}
+
+static void start_counting(struct story *c, bool has_disks)
+{
+    hearsay_options_lan(&options);
+    options.store = 1;
+    options.store_durable = has_disks;
+    life_count = 0;
+    start_with(c, NODES, amend);
+
+    tell_story = story_world(c)->options.on_event;
+    story_world(c)->options.on_event = on_event;
+    for (unsigned i = 0; i < NODES; i++) {
+        begin_life(c, i);
+        processes[i].host->is_disk_sound = true;
+    }
+}
+
+static void stop_counting(struct story *c)
+{
+    for (unsigned i = 0; i < NODES; i++) {
+        if (processes[i].life != nullptr) {
+            end_life(c, i);
+        }
+    }
+}
+
+static hearsay_err add(unsigned i, const char *name, int64_t amount, uint64_t ttl_ms)
+{
+    return shares_change(&processes[i].totals.shares, &(struct total_change){TOTAL_COUNTER, hearsay_string(name), amount, ttl_ms});
+}
+
+static hearsay_err set_load(unsigned i, int64_t value)
+{
+    return shares_change(&processes[i].totals.shares, &(struct total_change){TOTAL_GAUGE, hearsay_string("load"), value, 0});
+}
+
+static struct hearsay_total total_at(struct story *c, unsigned i, enum total_kind kind, const char *name)
+{
+    struct hearsay_total total;
+    expect(c, totals_read(&processes[i].totals, kind, hearsay_string(name), &total) == HEARSAY_OK, "n%u reads %s", i + 1, name);
+    return total;
+}
+
+static void work(struct story *c, unsigned i)
+{
+    struct process *p = &processes[i];
+    int64_t amount = 1 + (int64_t)rng_below(&chance, 9);
+    hearsay_err err = add(i, "hits", amount, 0);
+    expect(c, err == (p->is_leaving ? HEARSAY_ERR_LEFT : HEARSAY_OK), "n%u counts unless it leaves: %s", i + 1, hearsay_totals_error(err));
+    p->life->added += err == HEARSAY_OK ? amount : 0;
+
+    (void)total_at(c, i, steps % 2 == 0 ? TOTAL_COUNTER : TOTAL_GAUGE, steps % 2 == 0 ? "hits" : "load"); /* a kept sum must not go stale */
+
+    bool has_gauge = (p->life - lives) % 2 == 0; /* so a restart often leaves an old value that nothing overwrites */
+    if (has_gauge && set_load(i, amount) == HEARSAY_OK) {
+        p->life->load = amount;
+    }
+}
+
+static void pass(struct story *c, span time, bool is_working)
+{
+    for (span end = time_of(c) + time; time_of(c) < end; steps++) {
+        advance(c, ms(STEP_MS));
+        for (unsigned i = 0; i < NODES; i++) {
+            struct process *p = &processes[i];
+            if (p->life != nullptr && p->has_left) {
+                end_life(c, i);
+            }
+            if (p->life == nullptr) {
+                continue;
+            }
+
+            if (is_working) {
+                work(c, i);
+            }
+            p->life->recent[steps % RECENT] = p->life->added;
+            totals_tick(&p->totals, host_now(p->host));
+            host_drain(p->host);
+        }
+    }
+}
+
+/* ---- random histories ---- */
+
+/* Without disks, a count lives only as long as somebody has it. So n1 and n2 never end, each side of a partition has one of them, and a
+ * process ends only when the network has been calm for a while. With disks, anything may happen at any time. */
+static void take_random_step(struct story *c, bool has_disks)
+{
+    unsigned i = has_disks ? (unsigned)rng_below(&chance, NODES) : 2 + (unsigned)rng_below(&chance, NODES - 2);
+    uint64_t choice = rng_below(&chance, 6);
+    nodes side = n1 | (rng_below(&chance, 1U << NODES) & ~n2);
+
+    if (choice == 0) {
+        partition(c, side, from_to(1, NODES) & ~side);
+    } else if (choice == 1) {
+        mend(c);
+    } else if (processes[i].life == nullptr) {
+        come_back(c, i);
+    } else if (processes[i].is_leaving) {
+        return;
+    } else if (choice < 4) {
+        pass(c, has_disks ? 0 : seconds(2), true);
+        begin_leave(c, i);
+        pass(c, has_disks ? 0 : seconds(8), true);
+    } else {
+        pass(c, has_disks ? 0 : seconds(20), true);
+        end_life(c, i);
+    }
+}
+
+static void expect_shares(struct story *c, unsigned i)
+{
+    int64_t sum = 0;
+    for (unsigned l = 0; l < life_count; l++) {
+        char key[40];
+        struct hearsay_entry entry;
+        int64_t share = 0;
+        snprintf(key, sizeof key, "_counter/hits/%016x", l);
+        bool is_number = !hearsay_get(processes[i].host->node, hearsay_string(key), &entry) || totals_parse(entry.value, &share);
+        expect(c, is_number && share >= lives[l].safe && share <= lives[l].added,
+               "n%u has %" PRId64 " of life %u, in %" PRId64 "..%" PRId64, i + 1, share, l, lives[l].safe, lives[l].added);
+        sum += share;
+    }
+
+    struct hearsay_total hits = total_at(c, i, TOTAL_COUNTER, "hits");
+    expect(c, hits.total == sum && hits.total == total_at(c, 0, TOTAL_COUNTER, "hits").total, "n%u has the total %" PRId64, i + 1, sum);
+    expect(c, hits.completeness == HEARSAY_STORE_COMPLETE, "n%u says that its total is complete", i + 1);
+}
+
+static void expect_gauge(struct story *c, unsigned reader)
+{
+    int64_t sum = 0;
+    uint32_t shares = 0;
+    for (unsigned i = 0; i < NODES; i++) {
+        int64_t load = processes[i].life == nullptr ? 0 : processes[i].life->load;
+        sum += load;
+        shares += load != 0;
+    }
+
+    struct hearsay_total load = total_at(c, reader, TOTAL_GAUGE, "load");
+    expect(c, load.total == sum && load.shares == shares, "n%u has the load %" PRId64 " in %u shares, and not %" PRId64 " in %u",
+           reader + 1, sum, shares, load.total, load.shares);
+}
+
+STORY(a_random_history_ends_with_the_promised_totals)
+{
+    bool has_disks = story_seed(c) % 2 == 0;
+    rng_init(&chance, story_seed(c));
+    start_counting(c, has_disks);
+
+    for (unsigned faults = 0; faults < 16; faults++) {
+        pass(c, ms((double)rng_below(&chance, 6000)), true);
+        take_random_step(c, has_disks);
+    }
+
+    mend(c);
+    pass(c, seconds(15), true);
+    for (unsigned i = 0; i < NODES; i++) {
+        if (processes[i].life == nullptr && has_disks) { /* its disk may have the only copy of a share */
+            come_back(c, i);
+        }
+    }
+    pass(c, seconds(90), false);
+
+    for (unsigned i = 0; i < NODES; i++) {
+        if (processes[i].life != nullptr) {
+            processes[i].life->safe = processes[i].life->added;
+        }
+    }
+    for (unsigned i = 0; i < NODES; i++) {
+        if (processes[i].life != nullptr) {
+            expect_shares(c, i);
+            expect_gauge(c, i);
+        }
+    }
+    stop_counting(c);
+}
+
+/* ---- single rules ---- */
+
+STORY(writes_do_not_depend_on_how_often_a_program_counts)
+{
+    start_counting(c, false);
+    for (unsigned tenth = 0; tenth < 100; tenth++) {
+        for (unsigned times = 0; times < 1000; times++) {
+            expect(c, add(0, "hits", 1, 0) == HEARSAY_OK && set_load(1, 7) == HEARSAY_OK, "both count");
+        }
+        pass(c, ms(100), false);
+    }
+    pass(c, seconds(2), false);
+    unsigned writes = processes[0].writes;
+    expect(c, writes <= 11 && processes[1].writes == 1, "one write a second, and not %u", writes);
+
+    pass(c, seconds(600), false);
+    expect(c, processes[0].writes == writes && processes[1].writes == 1, "names that do not change cost nothing");
+    expect(c, totals_deadline(&processes[0].totals) == UINT64_MAX, "they need no timer");
+    expect(c, total_at(c, 2, TOTAL_COUNTER, "hits").total == 100000 && total_at(c, 2, TOTAL_GAUGE, "load").total == 7, "both stay");
+    stop_counting(c);
+}
+
+/* doc/counting.md has the rule. Each member gets 100 requests a second. */
+STORY(a_limit_is_overshot_by_at_most_what_the_others_get_in_an_interval)
+{
+    start_counting(c, false);
+    int64_t admitted = 0;
+    for (unsigned step = 0; step < 10000 / STEP_MS; step++) {
+        for (unsigned request = 0; request < NODES * STEP_MS / 10; request++) {
+            if (total_at(c, request % NODES, TOTAL_COUNTER, "window").total < 1000) {
+                admitted += add(request % NODES, "window", 1, 20000) == HEARSAY_OK;
+            }
+        }
+        pass(c, ms(STEP_MS), false);
+    }
+    expect(c, admitted >= 1000 && admitted <= 1000 + (NODES - 1) * 100, "a limit of 1000 admits %" PRId64, admitted);
+    stop_counting(c);
+}
+
+STORY(a_window_goes_away_and_begins_anew)
+{
+    start_counting(c, true);
+    expect(c, add(0, "window", 5, 3000) == HEARSAY_OK && add(1, "window", 2, 3000) == HEARSAY_OK, "both add");
+    pass(c, seconds(2), false);
+    expect(c, total_at(c, 0, TOTAL_COUNTER, "window").total == 7, "both count");
+
+    pass(c, seconds(2), false);
+    struct hearsay_store_stats stats;
+    hearsay_get_store_stats(processes[2].host->node, &stats);
+    expect(c, stats.entries == 0 && processes[0].totals.shares.count == 0, "entries and shares are gone");
+
+    expect(c, add(0, "window", 1, 3000) == HEARSAY_OK, "it adds again");
+    pass(c, seconds(1), false);
+    expect(c, total_at(c, 1, TOTAL_COUNTER, "window").total == 1, "the expired counts do not return");
+    stop_counting(c);
+}
+
+STORY(a_full_disk_refuses_changes_and_loses_none)
+{
+    start_counting(c, true);
+    processes[0].host->is_disk_full = true;
+    expect(c, add(0, "hits", 5, 0) == HEARSAY_OK, "the first change cannot know");
+    pass(c, seconds(3), false);
+    expect(c, add(0, "hits", 1, 0) == HEARSAY_ERR_STORE_FULL, "the next is refused");
+    expect(c, add(0, "other", 1, 0) == HEARSAY_ERR_STORE_FULL, "so is a new name");
+
+    processes[0].host->is_disk_full = false;
+    pass(c, seconds(10), false);
+    expect(c, add(0, "hits", 1, 0) == HEARSAY_OK, "it counts again");
+    pass(c, seconds(2), false);
+    expect(c, total_at(c, 1, TOTAL_COUNTER, "hits").total == 6, "each accepted count is there");
+    stop_counting(c);
+}
+
+STORY(the_gauge_of_a_forgotten_member_goes_unless_it_still_runs)
+{
+    start_counting(c, false);
+    expect(c, set_load(4, 5) == HEARSAY_OK && set_load(5, 6) == HEARSAY_OK, "both set it");
+    pass(c, seconds(2), false);
+    expect(c, total_at(c, 0, TOTAL_GAUGE, "load").total == 11, "both count");
+
+    end_life(c, 5);
+    partition(c, from_to(1, 4), n5);
+    pass(c, seconds(60), false);
+    expect(c, total_at(c, 0, TOTAL_GAUGE, "load").shares == 0, "failed members do not count");
+
+    struct hearsay_store_stats stats;
+    forget_for_good(c, n1, n5 | n6);
+    pass(c, seconds(10), false);
+    hearsay_get_store_stats(processes[1].host->node, &stats);
+    expect(c, stats.entries == 0, "their entries are deleted");
+
+    mend(c);
+    join(c, n5, n1);
+    pass(c, seconds(60), false);
+    expect(c, total_at(c, 0, TOTAL_GAUGE, "load").total == 5, "the living member has written its gauge again");
+    stop_counting(c);
+}
+
+STORY(each_number_reads_back_and_other_texts_are_refused)
+{
+    rng_init(&chance, story_seed(c));
+    for (unsigned round = 0; round < 10000; round++) {
+        char text[40];
+        int64_t number = round == 0 ? INT64_MIN : round == 1 ? INT64_MAX : (int64_t)rng_next(&chance) >> round % 64, read = 0;
+        int size = snprintf(text, sizeof text, round % 2 == 0 ? "%" PRId64 : " %+" PRId64 "\r\n", number);
+        expect(c, totals_parse(hearsay_string(text), &read) && read == number, "'%s' reads back", text);
+
+        text[rng_below(&chance, (uint64_t)size)] = "x.e,_"[round % 5];
+        expect(c, !totals_parse(hearsay_string(text), &read), "'%s' is refused", text);
+    }
+
+    static const char *const wrong[] = {"", " ", "-", "+-1", "1 2", "9223372036854775808", "-9223372036854775809"};
+    for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
+        expect(c, !totals_parse(hearsay_string(wrong[i]), &(int64_t){}), "'%s' is refused", wrong[i]);
+    }
+}
+
+int main(int argc, char **argv)
+{
+    return story_main(argc, argv);
+}
