@@ -7,6 +7,7 @@ from .events import Event, EventType, Reason, State, Status
 from .messages import Delivery
 from .node import Member, Node, Problem
 from .owners import owners
+from .receipts import Receipt
 from .sets import Change, ReplicatedSet, SetStats, Table
 from .store import Completeness, Store
 from .totals import Counter, Gauge, Total
@@ -15,4 +16,4 @@ from .watch import Update, Watch
 __all__ = ["Closed", "Completeness", "Error", "Event", "EventType", "Incomplete", "Member", "Node", "Reason", "Status", "Store"]
 __all__ += ["Change", "Difference", "ReplicatedSet", "SetStats", "Sums", "Table", "fingerprint"]
 __all__ += ["Busy", "Delivery", "Problem", "State", "Update", "Watch", "owners"]
-__all__ += ["Counter", "Gauge", "Total"]
+__all__ += ["Counter", "Gauge", "Receipt", "Total"]

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import ctypes as c
 import logging
 import os
@@ -151,6 +152,53 @@ class Library(NodeTest):
     def test_numbers_of_a_newer_library_get_a_name(self) -> None:
         self.assertEqual((EventType(250).name, EventType(250).value, hearsay.Reason(250).name), ("UNKNOWN_250", 250, "UNKNOWN_250"))
         self.assertRaises(ValueError, EventType, "MEMBER_JOIN")
+
+
+class Receipts(NodeTest):
+    def test_an_event_is_confirmed_only_when_another_member_has_it(self) -> None:
+        a = self.start("a")
+        b = self.start("b", seeds=a.address)
+        b.wait_ready(PATIENCE)
+
+        is_held, may_go_on = threading.Event(), threading.Event()
+        self.addCleanup(may_go_on.set)
+
+        def hold(_: int) -> None:
+            is_held.set()
+            may_go_on.wait(PATIENCE)
+
+        b._channel.post("run", function=native.ON_RUN(hold))
+        is_held.wait(PATIENCE)
+        receipt = a.send_event("delete", b"user:42")
+        self.assertFalse(receipt.wait(0.2))
+
+        may_go_on.set()
+        self.assertTrue(receipt.wait(PATIENCE))
+        self.assertTrue(asyncio.run(a.aio.wait_confirmed(a.send_event("delete"))))
+
+        own, foreign = (next(event for event in node if event.type == EventType.USER_EVENT) for node in (a, b))
+        self.assertEqual((own.is_self, foreign.is_self, foreign.life, foreign.number), (True, False, receipt.life, receipt.number))
+        self.assertEqual(next(event for event in a if event.type == EventType.EVENTS_CONFIRMED).life, receipt.life)
+
+    def test_confirmations_crowd_out_no_other_events(self) -> None:
+        a = self.start("a")
+        self.start("b", seeds=a.address).wait_ready(PATIENCE)
+        for _ in range(20):
+            self.assertTrue(a.send_event("delete").wait(PATIENCE))
+
+        a.close()
+        types = [event.type for event in a]
+        self.assertEqual((types.count(EventType.USER_EVENT), types.count(EventType.EVENTS_CONFIRMED), a.missed), (20, 16, 0))
+
+    def test_a_wait_ends_when_no_confirmation_can_come(self) -> None:
+        self.assertFalse(self.start("plain", extensions=0).send_event("delete").wait())
+
+        alone = self.start("alone")
+        receipt = alone.send_event("delete")
+        closer = threading.Timer(0.1, alone.close)
+        closer.start()
+        self.assertFalse(receipt.wait())
+        closer.join()
 
 
 if __name__ == "__main__":
