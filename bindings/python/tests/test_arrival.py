@@ -108,6 +108,20 @@ class Arrival(unittest.TestCase):
                     read(job)
                 self.assertNotIsInstance(raised.exception, KeyError)
 
+    def test_a_store_that_is_behind_denies_no_key_but_answers_at_once(self) -> None:
+        store = self.seed.store
+        with mock.patch.object(self.seed._channel, "read", return_value=([], Completeness.BEHIND)):
+            for read in store.__getitem__, store.pop, store.__delitem__:
+                with self.assertRaisesRegex(hearsay.Incomplete, "'key' is not here") as raised:
+                    read("key")
+                self.assertIsInstance(raised.exception, KeyError)
+            answers = store.get("key"), "key" in store, store.pop("key", None), asyncio.run(self.seed.aio.get("key"))
+            self.assertEqual(answers, (None, False, None, None))
+
+        with self.assertRaises(KeyError) as denied:
+            store["key"]
+        self.assertNotIsInstance(denied.exception, hearsay.Incomplete)
+
     def test_a_restarted_node_without_its_cluster_serves_its_disk(self) -> None:
         self.change_while_the_job_is_down()
         self.wait_at_most(0.2)
