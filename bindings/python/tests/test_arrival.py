@@ -133,6 +133,18 @@ class Arrival(unittest.TestCase):
                 self.assertEqual(job.store["gone"], b"old")
             self.assertEqual(job.store.completeness, Completeness.CHECKING)
 
+    def test_a_loop_gives_the_keys_on_the_disk_and_then_raises(self) -> None:
+        self.change_while_the_job_is_down()
+        self.wait_at_most(0.05)
+        with self.silent_seed():
+            job = self.start("job", seeds=self.address, data_dir=self.folder)
+            self.assertRaises(hearsay.Incomplete, job.store.clear)
+
+            keys, items = job.store.keys_from("k"), iter(job.store.items())
+            self.assertEqual((next(keys), next(items), next(items)), ("key", ("gone", b"old"), ("key", b"old")))
+            for rest in keys, items:
+                self.assertRaises(hearsay.Incomplete, next, rest)
+
     def test_writes_polls_and_other_tasks_are_not_held(self) -> None:
         async def write_beside_a_read() -> None:
             read = asyncio.create_task(job.aio.get("key"))
