@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Optional
 
 from . import native
 from .errors import Error
-from .events import Event, EventType
-from .inbox import Inbox
+from .events import Event
+from .inbox import Result
 
 if TYPE_CHECKING:
     from .node import Node
@@ -28,7 +28,7 @@ class Batch:
     def __init__(self, node: Node) -> None:
         self._node = node
         self._unsent: list[tuple[bytes, Optional[bytes]]] = []
-        self._unconfirmed: list[Inbox] = []
+        self._unconfirmed: list[Result[Event]] = []
         self._bytes = 0  # of both
 
     def add(self, key: bytes, value: Optional[bytes]) -> None:
@@ -48,7 +48,7 @@ class Batch:
 
         def expect_results(reply: native.Message) -> None:
             if not reply.is_last:
-                self._unconfirmed.extend(self._node._expect(EventType.PUT_DONE, write.ticket) for write in writes if write.ticket != 0)
+                self._unconfirmed.extend(self._node._expect_write(write.ticket) for write in writes if write.ticket != 0)
 
         self._node._channel.post("write_many", numbers=[len(writes)], pointer=writes, on_reply=expect_results).get()
 
@@ -64,8 +64,8 @@ class Batch:
     def confirm(self) -> None:
         """Waits until the disk has the writes that were sent."""
         unconfirmed, self._unconfirmed, self._bytes = self._unconfirmed, [], 0
-        for results in unconfirmed:
-            check_done(results.take())
+        for done in unconfirmed:
+            check_done(done.get())
 
     def __enter__(self) -> Batch:
         return self
