@@ -111,9 +111,9 @@ class Arrival(unittest.TestCase):
     def test_a_store_that_is_behind_denies_no_key_but_answers_at_once(self) -> None:
         store = self.seed.store
         with mock.patch.object(self.seed._channel, "read", return_value=([], Completeness.BEHIND)):
-            for read in store.__getitem__, store.pop, store.__delitem__:
+            for read in READS["[]"][0], REMOVALS["del"]:
                 with self.assertRaisesRegex(hearsay.Incomplete, "'key' is not here") as raised:
-                    read("key")
+                    read(self.seed)
                 self.assertIsInstance(raised.exception, KeyError)
             answers = store.get("key"), "key" in store, store.pop("key", None), asyncio.run(self.seed.aio.get("key"))
             self.assertEqual(answers, (None, False, None, None))

@@ -190,6 +190,18 @@ class Receipts(NodeTest):
         types = [event.type for event in a]
         self.assertEqual((types.count(EventType.USER_EVENT), types.count(EventType.EVENTS_CONFIRMED), a.missed), (20, 16, 0))
 
+    def test_a_restart_brings_no_confirmation(self) -> None:
+        seed = self.start("seed")
+        with tempfile.TemporaryDirectory() as folder:
+            with self.start("a", seeds=seed.address, events_dir=folder) as a:
+                a.wait_ready(PATIENCE)
+                self.assertTrue(a.send_event("first").wait(PATIENCE))
+            seed.close()
+
+            with self.start("a", events_dir=folder) as a:
+                a.send_event("second")
+            self.assertNotIn(EventType.EVENTS_CONFIRMED, [event.type for event in a])
+
     def test_a_wait_ends_when_no_confirmation_can_come(self) -> None:
         self.assertFalse(self.start("plain", extensions=0).send_event("delete").wait())
 

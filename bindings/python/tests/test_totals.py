@@ -13,8 +13,8 @@ from test_hearsay import PATIENCE, until
 
 
 class Totals(unittest.TestCase):
-    def start(self, name: str, **options: Any) -> hearsay.Node:
-        node = hearsay.Node(name, **{"bind": "127.0.0.1:0", "store": True, "leave_propagate_ms": 0, **options})
+    def start(self, name: str, store: bool = True, **options: Any) -> hearsay.Node:
+        node = hearsay.Node(name, bind="127.0.0.1:0", store=store, leave_propagate_ms=0, **options)
         self.addCleanup(node.close, timeout=0.05)
         return node
 
@@ -85,8 +85,8 @@ class Totals(unittest.TestCase):
         self.assertEqual(hits.total, 2**63 - 1)
 
         plain = self.start("plain", store=False).counter("hits")
-        for call in plain.add, plain.read:
-            self.assertRaisesRegex(hearsay.Error, "option store", call)
+        self.assertRaisesRegex(hearsay.Error, "option store", plain.add)
+        self.assertRaisesRegex(hearsay.Error, "option store", plain.read)
 
     def test_a_damaged_share_is_skipped_and_logged(self) -> None:
         a = self.start("a")
