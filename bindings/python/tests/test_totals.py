@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -34,11 +35,22 @@ class Totals(unittest.TestCase):
 
         with ThreadPoolExecutor(4) as pool:
             counts = pool.map(count, range(4))
-            until(lambda: a.counter("hits").total > 1000)
+            until(lambda: a.counter("hits").read().total > 1000)
             b.close()
             total = sum(counts)
-        until(lambda: a.counter("hits").total == total)
+        until(lambda: a.counter("hits").read().total == total)
         self.assertNotIn(hearsay.EventType.PUT_DONE, [event.type for event in b], "the writes of shares do not concern the program")
+
+    def test_a_leave_hands_over_the_counts_that_wait_for_the_disk(self) -> None:
+        for protocol in "serf", "memberlist":
+            with self.subTest(protocol), tempfile.TemporaryDirectory() as folder:
+                a = self.start("a", protocol=protocol)
+                with self.start("b", protocol=protocol, seeds=a.address, data_dir=folder) as b:
+                    b.wait_ready(PATIENCE)
+                    b.counter("hits").add()
+                    until(lambda: a.counter("hits").read().total == 1)
+                    b.counter("hits").add()
+                until(lambda: a.counter("hits").read().total == 2)
 
     def test_a_change_does_not_wait_for_the_node_and_is_seen_at_once(self) -> None:
         a = self.start("a")
@@ -58,7 +70,7 @@ class Totals(unittest.TestCase):
         self.assertEqual((a.gauge("load").mean, a.gauge("none").mean, a.counter("load").total), (2.5, 0, 0))
 
         b.close()
-        until(lambda: a.gauge("load").total == 1)
+        until(lambda: a.gauge("load").read().total == 1)
 
     def test_a_counter_begins_anew_after_its_expiry_or_a_delete(self) -> None:
         a = self.start("a", store_interval_ms=10)

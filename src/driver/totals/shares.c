@@ -119,7 +119,9 @@ static hearsay_err apply_change(struct shares *s, const struct total_change *cha
             return HEARSAY_ERR_NO_MEMORY;
         }
     }
-    if (share == nullptr && (share = shares_insert(s, change->kind, change->name)) == nullptr) {
+
+    share = share != nullptr ? share : shares_insert(s, change->kind, change->name);
+    if (share == nullptr) {
         return HEARSAY_ERR_NO_MEMORY;
     }
 

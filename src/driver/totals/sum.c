@@ -118,7 +118,8 @@ static struct totals_sum sum_others(const struct totals *t, enum total_kind kind
 /* Programs read far more often than shares change, so the sum is kept until one of its entries or a member changes. */
 static struct totals_sum recall_others(struct totals *t, enum total_kind kind, struct hearsay_bytes prefix)
 {
-    if (t->kept_sums == nullptr && (t->kept_sums = calloc(KEPT_SUMS, sizeof *t->kept_sums)) == nullptr) {
+    t->kept_sums = t->kept_sums != nullptr ? t->kept_sums : calloc(KEPT_SUMS, sizeof *t->kept_sums);
+    if (t->kept_sums == nullptr) {
         return sum_others(t, kind, prefix);
     }
 
