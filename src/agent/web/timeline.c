@@ -126,6 +126,7 @@ void timeline_open(struct timeline *t, struct agent *agent)
 {
     *t = (struct timeline){.agent = agent, .started_ms = agent_unix_ms(agent)};
     agent_listen(agent, EVENTS_NEWS & ~(EVENT(HEARSAY_JOIN_RESULT) | EVENT(HEARSAY_REFUSED)), keep_event, t);
+    agent_listen(agent, EVENT(HEARSAY_MEMBER_RESTART), keep_event, t);
     agent_on(agent, AGENT_NOTED, keep_note, t);
     documents_offer(agent, TIMELINE_DOCUMENT, offer_lines, t);
     documents_offer(agent, TIMELINE_START_DOCUMENT, offer_start, t);

@@ -265,6 +265,7 @@ static const char *brief_cause(const struct story_record *r)
         {"member-failed", "declared-dead", "declared dead"},
         {"member-failed", "push-pull", "declared dead"},
         {"member-failed", NULL, "no answer"},
+        {"member-learned", "goodbye", "announced"},
         {"member-learned", NULL, "declared dead"},
         {"member-suspect", "probe-failed", "probe failed"},
         {"member-suspect", "name-reclaimed", "name claimed"},

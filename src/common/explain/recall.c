@@ -130,6 +130,7 @@ static void add_record(struct evidence *e, const struct recall_record *one)
         {"member-failed", NULL, FACT_FAILED, HEARSAY_FAILED},
         {"member-failed", "process-gone", FACT_REFUSED, HEARSAY_FAILED},
         {"member-learned", NULL, FACT_OTHER, HEARSAY_FAILED},
+        {"member-learned", "goodbye", FACT_OTHER, HEARSAY_LEFT},
         {"member-leave", NULL, FACT_OTHER, HEARSAY_LEFT},
         {"member-leave", "leave-intent", FACT_REMOVED, HEARSAY_LEFT},
         {"member-leave", "goodbye", FACT_GOODBYE, HEARSAY_LEFT},

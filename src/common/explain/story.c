@@ -188,7 +188,9 @@ void story_sentence(const struct story_record *r, char *out, size_t size)
     } else if (is(r->event, "member-update")) {
         line_say(&line, "changed its tags or address");
     } else if (is(r->event, "member-learned")) {
-        line_say(&line, "had failed before this node met it, as other members say");
+        line_say(&line, "had %s before this node met it, as other members say", is(r->reason, "goodbye") ? "left" : "failed");
+    } else if (is(r->event, "member-restart")) {
+        line_say(&line, "restarted: a new process has its name");
     } else if (is(r->event, "member-reap")) {
         line_say(&line, "forgotten: gone for too long, or pruned");
     } else if (is(r->event, "conflict")) {
