@@ -86,6 +86,13 @@ void view_store_figures(const struct agent *agent, enum face face, struct text *
                       field_uint("waiting_for_disk_bytes", hearsay_uv_disk_waiting(agent->uv))));
 }
 
+/* A member that failed before it ever answered this process has unknown abilities. So has a Serf agent, but its acks bring a coordinate. */
+static bool may_hold_store(const struct agent *agent, const struct hearsay_member *member)
+{
+    bool is_unknown = member->abilities == 0 && !hearsay_get_coordinate(agent->node, member->name, &(struct hearsay_coordinate){});
+    return is_unknown || (member->abilities & HEARSAY_CAN_STORE) != 0;
+}
+
 /* RPC lists all other members, and HTTP those that hold the store. */
 void view_store(struct agent *agent, struct listing *rows, struct text *out)
 {
@@ -104,7 +111,7 @@ void view_store(struct agent *agent, struct listing *rows, struct text *out)
         if (!member.is_self && (face == FACE_RPC || end > 0)) {
             listing_mark(rows, member.name, &(size_t){end - 1}, sizeof end);
         }
-        if (face != FACE_RPC && member.status == HEARSAY_FAILED && (member.abilities & HEARSAY_CAN_STORE) != 0) {
+        if (face != FACE_RPC && member.status == HEARSAY_FAILED && may_hold_store(agent, &member)) {
             json_item_str(&failed, member.name);
         }
     }
