@@ -17,12 +17,69 @@
 #define GLANCE_TIMES 3u
 #define ACKED_MEMBERS_MAX 256u /* acks show who will not answer; more of them would crowd out the answers */
 #define QUESTION_BYTES 1024u
+#define LARGE_NAMES_KEPT 100u
+#define ONLY_LARGE "the newest such event was a large one, which cannot be traced; to see an earlier event, give its Lamport time"
 #define TOO_MANY "too many events are being asked about already: try again in some seconds"
 
 /* All have said that they heard it, so nothing can be new. A failed member counts, since it may return and hear it then. */
 static bool is_whole(const struct agent *agent, const struct spreading *s)
 {
     return s->spread.count >= s->members && s->spread.count >= poll_population(agent) + agent_stats(agent).failed;
+}
+
+/* ---- what the node does not remember --------------------------------------------------------------------------------------------- */
+
+struct spread_notes {
+    struct acquaintances members;
+    json_t *large; /* by name, the newest last: when a large event arrived */
+    uint64_t large_us;
+};
+
+static void note_member(void *part, const struct hearsay_event *event)
+{
+    struct agent *agent = part;
+    absentees_note(&agent->spread_notes->members, event, (int64_t)hearsay_uv_now(agent->uv));
+}
+
+static void note_large_event(void *part, const struct hearsay_event *event)
+{
+    struct agent *agent = part;
+    struct spread_notes *notes = agent->spread_notes;
+    notes->large_us = hearsay_uv_now(agent->uv);
+
+    json_object_del(notes->large, event->name);
+    json_object_set_new_nocheck(notes->large, event->name, json_integer((json_int_t)notes->large_us));
+    if (json_object_size(notes->large) > LARGE_NAMES_KEPT) {
+        json_object_del(notes->large, json_object_iter_key(json_object_iter(notes->large)));
+    }
+}
+
+void spreads_open(struct agent *agent)
+{
+    agent->spread_notes = must(calloc(1, sizeof *agent->spread_notes));
+    agent->spread_notes->large = must(json_object());
+    agent_listen(agent, EVENTS_MEMBER | EVENT(HEARSAY_MEMBER_RESTART), note_member, agent);
+    agent_listen(agent, EVENT(HEARSAY_LARGE_EVENT), note_large_event, agent);
+}
+
+void spreads_deinit(struct agent *agent)
+{
+    if (agent->spread_notes != nullptr) {
+        absentees_forget(&agent->spread_notes->members);
+        json_decref(agent->spread_notes->large);
+        free(agent->spread_notes);
+        agent->spread_notes = nullptr;
+    }
+}
+
+/* An older event must not pass for the newest. An empty name fits any. */
+static bool has_later_large_event(const struct agent *agent, struct hearsay_bytes name, uint64_t at_us)
+{
+    const struct spread_notes *notes = agent->spread_notes;
+    if (name.size == 0) {
+        return notes->large_us > at_us;
+    }
+    return (uint64_t)json_integer_value(json_object_getn(notes->large, (const char *)name.data, name.size)) > at_us;
 }
 
 /* ---- asking --------------------------------------------------------------------------------------------------------------------- */
@@ -45,6 +102,7 @@ static void on_answer(struct agent *agent, struct poll *poll, const struct hears
     struct hearing_answer answer;
     if (hearing_read_answer(payload, &answer)) {
         spread_add(&s->spread, from->name, &answer, (int64_t)hearsay_uv_now(agent->uv) - way_us(agent, from));
+        absentees_add(&s->absentees, from->name, answer.has_heard);
     }
 }
 
@@ -77,6 +135,8 @@ static void on_done(struct agent *agent, struct poll *poll)
 {
     struct spreading *s = (struct spreading *)poll;
     spread_finish(&s->spread);
+    absentees_finish(&s->absentees, agent, &agent->spread_notes->members, &s->spread);
+    spread_excuse(&s->spread, s->absentees.excused);
     cache_finish(agent, &s->cached);
     s->began_ms = agent_unix_ms(agent) - (uint64_t)(((int64_t)s->cached.answered_us - s->spread.began_at_us) / 1000);
     agent_later(agent, 0, tell_waiting, agent);
@@ -85,14 +145,16 @@ static void on_done(struct agent *agent, struct poll *poll)
 
 static void forget(struct cached *entry)
 {
-    spread_clear(&((struct spreading *)entry)->spread);
+    struct spreading *s = (struct spreading *)entry;
+    spread_clear(&s->spread);
+    absentees_clear(&s->absentees);
 }
 
 static hearsay_err ask(struct agent *agent, struct cached *entry)
 {
     struct spreading *s = (struct spreading *)entry;
     struct hearsay_question query = {.name = HEARING_QUERY, .payload = text_bytes(&entry->key), .timeout_us = SPREADS_WAIT_MS * 1000u};
-    spread_clear(&s->spread);
+    forget(entry);
     entry->poll = (struct poll){.on_answer = on_answer, .on_done = on_done};
     s->members = poll_population(agent);
     query.wants_acks = s->members <= ACKED_MEMBERS_MAX;
@@ -136,7 +198,12 @@ void ops_spread(struct hearing_question wanted, struct op *op)
 {
     struct agent *agent = op->agent;
     struct hearsay_hearing h;
-    if (!find_event(agent, wanted, &h)) {
+    bool is_found = find_event(agent, wanted, &h);
+    if (wanted.ltime == 0 && has_later_large_event(agent, wanted.name, is_found ? h.at_us : 0)) {
+        op_finish(op, OP_ERROR(OP_NOT_FOUND, ONLY_LARGE));
+        return;
+    }
+    if (!is_found) {
         op_finish(op,
                   OP_ERROR(OP_NOT_FOUND, "this node remembers no such event; it keeps only recent ones, and cannot trace large events"));
         return;
@@ -171,7 +238,7 @@ static bool was_asked_lately(const struct agent *agent)
 const struct spreading *spreads_glance(struct agent *agent)
 {
     struct hearsay_hearing h;
-    if (!hearing_find(agent->node, bytes_of(NULL, 0), 0, &h)) {
+    if (!hearing_find(agent->node, bytes_of(NULL, 0), 0, &h) || has_later_large_event(agent, bytes_of(NULL, 0), h.at_us)) {
         return NULL;
     }
     struct hearsay_bytes key = key_of(&h, (uint8_t[QUESTION_BYTES]){0});

@@ -83,7 +83,7 @@ static void count_hops(struct spread *s)
 
 static int64_t time_of(const struct spread *s, uint32_t tenths)
 {
-    size_t wanted = ((size_t)s->answered * tenths + 9) / 10;
+    size_t wanted = ((size_t)(s->answered - s->excused) * tenths + 9) / 10;
     return wanted == 0 || wanted > s->count ? -1 : s->nodes[wanted - 1].after_us;
 }
 
@@ -111,6 +111,12 @@ void spread_finish(struct spread *s)
     if (s->count > 0) {
         qsort(s->nodes, s->count, sizeof s->nodes[0], by_time);
     }
+    spread_excuse(s, 0);
+}
+
+void spread_excuse(struct spread *s, uint32_t count)
+{
+    s->excused = count;
     s->half_us = time_of(s, 5);
     s->most_us = time_of(s, 9);
     s->all_us = time_of(s, 10);

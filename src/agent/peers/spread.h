@@ -25,8 +25,8 @@ struct spread_node {
 struct spread {
     struct spread_node *nodes; /* those who have heard; once finished, in order of time */
     size_t count, capacity;
-    uint32_t answered;
-    /* Once finished. Times until half, nine tenths and all of those who answered had heard; -1 = not yet. */
+    uint32_t answered, excused;
+    /* Once finished. Times until half, nine tenths and all of those who answered, less the excused, had heard; -1 = not yet. */
     int64_t half_us, most_us, all_us, moved_us, began_at_us;
     uint32_t hops;   /* the most that are known */
     bool has_origin; /* the first of nodes has sent it */
@@ -35,6 +35,8 @@ struct spread {
 /* A node's answer; arrived_at_us less the way that it had. Answers of the same name must not come twice. */
 void spread_add(struct spread *s, const char *name, const struct hearing_answer *answer, int64_t arrived_at_us);
 void spread_finish(struct spread *s);
+/* So many of those who answered without the event do not count. */
+void spread_excuse(struct spread *s, uint32_t count);
 void spread_clear(struct spread *s);
 
 #endif

@@ -25,9 +25,9 @@ static void put_figures(struct text *out, const struct agent *agent)
 static void put_spread(struct text *out, const struct agent *agent, const struct spreading *s)
 {
     const struct spread *spread = &s->spread;
-    fields_put(out, FIELDS(field_text("Name", s->event.name),
-                           field_uint("Ago", agent_unix_ms(agent) - s->began_ms), field_uint("Members", s->members),
-                           field_uint("Answered", spread->answered), field_uint("Heard", spread->count), field_uint("Hops", spread->hops),
+    fields_put(out, FIELDS(field_text("Name", s->event.name), field_uint("Ago", agent_unix_ms(agent) - s->began_ms),
+                           field_uint("Members", s->members - spread->excused), field_uint("Answered", spread->answered - spread->excused),
+                           field_uint("Heard", spread->count), field_uint("Hops", spread->hops),
                            field_uint("HalfUs", spread->half_us < 0 ? 0 : (uint64_t)spread->half_us),
                            field_uint("LastUs", spread->count == 0 ? 0 : (uint64_t)spread->nodes[spread->count - 1].after_us),
                            field_bool("HasOrigin", spread->has_origin)));

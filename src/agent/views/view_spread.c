@@ -52,5 +52,6 @@ void view_spread(const struct spreading *s, struct listing *rows, struct text *o
                         field_uint(NAMED("Heard", "heard"), spread->count), field_uint(NAMED("Hops", "hops"), spread->hops),
                         span_field(face, "HalfUs", "half_ms", spread->half_us), span_field(face, "MostUs", "most_ms", spread->most_us),
                         span_field(face, "AllUs", "all_ms", spread->all_us), span_field(face, "MovedUs", "moved_ms", spread->moved_us),
+                        field_encoded(NAMED("Absent", "absent"), text_bytes(&s->absentees.reasons)),
                         LISTING_ROWS(rows, NAMED("Nodes", "nodes"))));
 }

@@ -19,6 +19,7 @@
 #define WAIT_MS 30000
 #define BAR 40   /* columns */
 #define CURVE 12 /* rows at most */
+#define NAMED_MOST 10
 
 static const char *ltime_word;
 
@@ -34,6 +35,7 @@ struct spread {
     int64_t half_us, most_us, all_us, moved_us;
     struct heard *nodes;
     size_t count;
+    struct hearsay_bytes absent; /* a map from each reason to names; an agent of 0.14 sends none */
 };
 
 /* ---- reading -------------------------------------------------------------------------------------------------------------------- */
@@ -60,13 +62,21 @@ static bool read_nodes(struct reader *r, struct spread *s)
     return true;
 }
 
+static void read_whole(struct reader *r, void *bytes)
+{
+    const uint8_t *begin = r->at;
+    msgpack_skip(r);
+    *(struct hearsay_bytes *)bytes = bytes_of(begin, (size_t)(r->at - begin));
+}
+
 static bool read_spread(struct spread *s, struct hearsay_bytes object)
 {
     struct reader r = reader_of(object), nodes = {.is_bad = false};
     struct hearsay_bytes name = {NULL, 0};
     bool is_read = FIELDS_READ(&r, INTO("Name", &name), INTO("LTime", &s->ltime), INTO("AtMs", &s->began_ms), INTO("Members", &s->members),
-                               INTO("Answered", &s->answered), INTO("Hops", &s->hops), INTO("HalfUs", &s->half_us), INTO("MostUs", &s->most_us),
-                               INTO("AllUs", &s->all_us), INTO("MovedUs", &s->moved_us), INTO("IsOrigin", &s->has_origin), INTO("Nodes", &nodes));
+                               INTO("Answered", &s->answered), INTO("Hops", &s->hops), INTO("HalfUs", &s->half_us),
+                               INTO("MostUs", &s->most_us), INTO("AllUs", &s->all_us), INTO("MovedUs", &s->moved_us),
+                               INTO("IsOrigin", &s->has_origin), INTO("Nodes", &nodes), INTO_BY("Absent", &s->absent, read_whole));
     s->name = plain_copy(name);
     is_read = is_read && name.data != NULL && (nodes.at == NULL || read_nodes(&nodes, s));
     s->has_origin &= s->count > 0;
@@ -89,6 +99,45 @@ static void free_spread(struct spread *s)
 static double ms(int64_t us)
 {
     return (double)us / 1000;
+}
+
+/* The reader stands at the first name. */
+static uint32_t find_absent(const struct spread *s, const char *reason, struct reader *names)
+{
+    struct reader r = reader_of(s->absent);
+    *names = (struct reader){};
+    return s->absent.size > 0 && FIELDS_READ(&r, INTO(reason, names)) && names->at != nullptr ? msgpack_get_array(names) : 0;
+}
+
+static uint32_t count_absent(const struct spread *s, const char *reason)
+{
+    return find_absent(s, reason, &(struct reader){});
+}
+
+/* Those who have answered, less those who cannot tell or who joined later. */
+static uint64_t count_witnesses(const struct spread *s)
+{
+    return s->absent.size > 0 ? s->count + count_absent(s, "missing") : s->answered > s->count ? s->answered : s->count;
+}
+
+static uint32_t count_unconfirmed(const struct spread *s)
+{
+    return count_absent(s, "silent") + count_absent(s, "failed");
+}
+
+static void print_absent(const struct spread *s, const char *reason, const char *words)
+{
+    struct reader names;
+    uint32_t count = find_absent(s, reason, &names);
+    for (uint32_t i = 0; i < count && i < NAMED_MOST; i++) {
+        fputs(i == 0 ? words : ", ", stdout);
+        plain_print_tame(msgpack_get_raw(&names));
+    }
+
+    if (count > NAMED_MOST) {
+        printf(" and %u more", count - NAMED_MOST);
+    }
+    fputs(count > 0 ? ".\n" : "", stdout);
 }
 
 static void print_nodes(const struct spread *s)
@@ -114,7 +163,7 @@ static void print_nodes(const struct spread *s)
 static void print_curve(const struct spread *s)
 {
     size_t rows = s->count < CURVE ? s->count : CURVE;
-    uint64_t all = s->answered > s->count ? s->answered : s->count;
+    uint64_t all = count_witnesses(s) + count_unconfirmed(s);
     printf("\n");
     for (size_t row = 1; row <= rows; row++) {
         size_t heard = row * s->count / rows;
@@ -143,12 +192,12 @@ static void print_text(struct spread *s)
         print_nodes(s);
         print_curve(s);
     }
-    printf("\n%zu of %llu nodes that answered have received it (the cluster had %llu members)", s->count, (unsigned long long)s->answered,
-           (unsigned long long)s->members);
+    printf("\n%zu of %llu nodes that %s have received it (the cluster had %llu members)", s->count, (unsigned long long)count_witnesses(s),
+           count_witnesses(s) < s->answered ? "can tell" : "answered", (unsigned long long)s->members + count_absent(s, "failed"));
     if (s->half_us >= 0) {
         printf(": half after %.1f ms", ms(s->half_us));
     }
-    if (s->all_us >= 0) {
+    if (s->all_us >= 0 && count_unconfirmed(s) == 0) {
         printf(", all after %.1f ms", ms(s->all_us));
     }
     bool are_hops_known = true;
@@ -159,7 +208,14 @@ static void print_text(struct spread *s)
         printf(", over at most %llu hop%s%s", (unsigned long long)s->hops, s->hops == 1 ? "" : "s",
                are_hops_known ? "" : " where the route is known");
     }
-    printf(".\nEach node reported how long ago it received the event.\n");
+    puts(".");
+    print_absent(s, "missing", "Missing: ");
+    print_absent(s, "failed", "Failed, so they have not confirmed it: ");
+    print_absent(s, "silent", "No answer from: ");
+    print_absent(s, "restarted", "Restarted since, so they cannot tell: ");
+    print_absent(s, "joined", "Joined later: ");
+    print_absent(s, "unknown", "No record of it, perhaps because they restarted or joined later: ");
+    printf("Each node reported how long ago it received the event.\n");
     if (s->moved_us != 0) {
         printf("Some times were adjusted by up to %.1f ms, so that no node comes before its sender.\n", ms(s->moved_us));
     }
@@ -185,7 +241,9 @@ static void print_json(const struct spread *s)
                             field_str_or_nil("origin", s->has_origin ? s->nodes[0].name : NULL), field_uint("members", s->members),
                             field_uint("answered", s->answered), field_uint("heard", s->count), field_uint("hops", s->hops),
                             field_ms("half_ms", s->half_us), field_ms("most_ms", s->most_us), field_ms("all_ms", s->all_us),
-                            field_ms("moved_ms", s->moved_us), field_list("nodes", &list)), 2);
+                            field_ms("moved_ms", s->moved_us), FIELD_IF(s->absent.size > 0, field_encoded("absent", s->absent)),
+                            field_list("nodes", &list)),
+                     2);
     text_deinit(&list);
 }
 
