@@ -91,6 +91,7 @@ def try_events_and_queries(api, a):
     for _ in "reset", "event":
         api.check("GET", "/v1/events/deploy", named.answer, named.next()[1])
     api.check("GET", "/v1/events", everything.answer, json.dumps(everything.next_data()))
+    assert "scoped" in api.call("GET", "/v1/token")
     assert api.call("GET", "/v1/spread") and api.call("GET", "/v1/spread/deploy")["nodes"]
 
     queries = Stream(a, "/v1/queries/load")

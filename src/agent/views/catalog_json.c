@@ -8,9 +8,24 @@
 #include "agent/services/instances.h"
 #include "core/services/weights.h"
 
+/* The fields `check` and `output` tell only of the first check that is in the instance's state. */
+static void list_other_failing(const struct extras *extras, enum hearsay_service_state state, struct text *items)
+{
+    bool has_skipped = false;
+    for (const struct extra_check *check = extras->checks; check < extras->checks + extras->check_count; check++) {
+        if (!has_skipped && check->state == state) {
+            has_skipped = true;
+        } else if (check->state != HEARSAY_SERVICE_PASSING) {
+            struct hearsay_bytes label = check->name.size > 0 ? check->name : check->id.size > 0 ? check->id : check->type;
+            json_item(items, FIELDS(field_text("check", label), field_str("state", hearsay_service_state_text(check->state))));
+        }
+    }
+}
+
 void view_instance(const struct agent *agent, const struct hearsay_service *service, struct text *out)
 {
     struct extras extras;
+    struct text failing = {};
     struct hearsay_service_detail detail = instances_detail(agent, service);
     json_next(out, "\n ");
     json_open(out, FIELDS(field_text("name", service->name), field_str("node", service->node), field_text("id", service->id),
@@ -25,7 +40,10 @@ void view_instance(const struct agent *agent, const struct hearsay_service *serv
     instances_put_labels(service, "tags", "meta", out);
     json_add(out, FIELDS(field_text("output", service->output), field_uint("since_ms", detail.since_ms), field_text("check", detail.check)));
     extras_read(instances_value(agent, service), &extras);
-    json_add(out, FIELDS(FIELD_IF(extras.host.size > 0, field_text("host", extras.host))));
+    list_other_failing(&extras, service->state, &failing);
+    json_add(out, FIELDS(FIELD_IF(extras.host.size > 0, field_text("host", extras.host)),
+                         FIELD_IF(failing.size > 0, field_list("also_failing", &failing))));
+    text_deinit(&failing);
     text_puts(out, "}");
 }
 

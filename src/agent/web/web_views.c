@@ -184,10 +184,12 @@ static void reply_spread(struct call *call, struct op_result result)
 void web_spread(struct call *call)
 {
     static const char usage[] = "the parameters are ltime=NUMBER and digest=NUMBER; they select one of several events with this name";
-    struct hearing_question wanted = {.name = bytes_of_string(call->name)};
+    const char *name = call->name;
+    call_text(call, "name", &name); /* browsers drop a name such as ".." from the path */
+    struct hearing_question wanted = {.name = bytes_of_string(name)};
     call_number(call, "ltime", 0, UINT64_MAX, &wanted.ltime, usage);
     call_number(call, "digest", 0, UINT64_MAX, &wanted.payload, usage);
-    if (call->name[0] == '\0') {
+    if (name[0] == '\0') {
         web_spread_list(call);
     } else if (!call_has_fault(call)) {
         ops_spread(wanted, call_op(call, reply_spread));

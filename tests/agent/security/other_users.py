@@ -30,7 +30,7 @@ OPEN_REQUESTS = {"handshake", "auth", "stop", "members", "members-filtered", "st
                  "tags-kept", "kv-status", "service-list", "service-watch", "service-checks"}
 OPEN_PATHS = {
     OWN: {"/", "/healthz", "/readyz", "/metrics", "/v1/members", "/v1/problems", "/v1/status", "/v1/store", "/v1/why/", "/v1/owners/",
-          "/v1/services", "/v1/services/"},
+          "/v1/services", "/v1/services/", "/v1/token"},
     CONSUL: {"/v1/catalog/services", "/v1/catalog/service/", "/v1/catalog/nodes", "/v1/catalog/node/", "/v1/catalog/datacenters",
              "/v1/health/service/", "/v1/health/checks/", "/v1/health/node/", "/v1/health/state/", "/v1/agent/service/", "/v1/agent/services",
              "/v1/agent/checks", "/v1/agent/health/service/id/", "/v1/agent/health/service/name/", "/v1/agent/self", "/v1/agent/members",
