@@ -197,7 +197,7 @@ def a_thousand_members(tab: Tab, stage: Stage) -> None:
     tab.counts(".dot.suspect[aria-selected=true]", 1)
     tab.shoot("1000-map")
     tab.press("6")
-    tab.shows("#spread-word", "deploy: 860 of 998 members have received it", "at most 6 hops where the route is known. Missing: web-0, ", "110 did not answer")
+    tab.shows("#spread-word", "deploy: 860 of 998 members have received it", "at most 6 hops where the route is known. Missing: ", "No answer from: ")
     tab.counts("[data-node]", 860)
     tab.press("1")
     tab.counts("#member-rows tr", 1000)

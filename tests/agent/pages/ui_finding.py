@@ -64,6 +64,26 @@ def values(tab: Tab, n1: Agent) -> None:
         assert form in tab.text("#value-form") and bool(form) == bool(tab.text("#value-form"))
 
 
+def long_values(stage: Stage, tab: Tab, n1: Agent) -> None:
+    long = b"".join(b"line %d\n" % i for i in range(10000))
+    put(n1, "key-000", long)
+    put(n1, "a-file", long)
+    tab.shows("#value-note", "the first 64 KiB of 97 KiB")
+    tab.browser.call("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(stage.work))
+    tab.click("#value-save")
+    within("the whole value is saved", lambda: (stage.work / "a-file").exists() and (stage.work / "a-file").read_bytes() == long)
+
+    assert tab.each("#value", "(e.scrollTop = 1e6, e.scrollTop > 0)") == [True]
+    tab.click("#keys [title=key-000]")
+    tab.shows("#value-box", "key-000", "line 1")
+    assert tab.each("#value", "e.scrollTop") == [0]
+
+    tab.js("location.hash = '#store?prefix=key-&q=file'")
+    tab.shows("#keys-no-match", "No key with the prefix “key-” matches “file”")
+    tab.js("location.hash = '#store?key=a-file'")
+    tab.shows("#keys", "a-file")
+
+
 def a_silent_agent(tab: Tab, n1: Agent) -> None:
     tab.click("#keys [title=key-001]")
     tab.shows("#value", "value 1")
@@ -112,6 +132,54 @@ def searching_services(tab: Tab, n2: Agent) -> None:
     lists(tab, "#service-names .name", "jobs")
 
 
+def services_in_trouble(tab: Tab, n2: Agent) -> None:
+    ttl = {"ttl": "1h", "initial": "passing"}
+    n2.register({"name": "Worker", "checks": [ttl]}, {"name": "mail", "checks": [ttl]},
+                *({"name": "api", "id": f"api-{i}", "checks": [{"name": "disk", "ttl": "1h"}, {"name": "queue", "ttl": "1h"}]} for i in (1, 2)))
+    n2.run("service fail", "Worker", "--note", "out of memory")
+    n2.run("service warn", "mail", "--note", "slow relay")
+    for text, names in (("unhealthy", ["api", "worker"]), ("Healthy", ["db", "jobs", "web"]), ("warning", ["mail"]), ("unhealthy work", ["worker"])):
+        search(tab, text)
+        lists(tab, "#service-names .name", *names)
+
+    tab.press("Escape")
+    tab.shows("tr:has([title=worker]) .troubles", "critical on n2", "out of memory")
+    tab.shows("tr:has([title=mail]) .troubles", "warning on n2", "slow relay")
+    tab.shows("tr:has([title=api]) .troubles", "n2 api-1", "n2 api-2", "check disk", "check queue is critical")
+    tab.shows("#timeline-lines", "api (api-1) on n2", "api (api-2) on n2")
+    tab.shoot("service-troubles")
+    tab.click("#timeline-lines [title=Worker]")
+    tab.shows("#instances", "n2", "out of memory")
+
+
+def is_uncovered(tab: Tab, selector: str) -> bool:
+    return tab.each(selector, "(r => [r.top + 2, r.bottom - 2].every((y) => e.contains(document.elementFromPoint(r.left + 30, y))))(e.getBoundingClientRect())") == [True]
+
+
+def the_ends_of_the_members(tab: Tab) -> None:
+    tab.click("#tab-members")
+    tab.resize(1280, 580)
+    tab.js("document.querySelector('#member-rows tr').focus()")
+    tab.press("End")
+    assert is_uncovered(tab, "#member-rows tr:last-child:focus")
+    tab.js("scrollBy(0, document.activeElement.previousSibling.getBoundingClientRect().top - 10)")
+    tab.press("ArrowUp")
+    assert is_uncovered(tab, "#member-rows tr:focus")
+    tab.press("Home")
+    assert is_uncovered(tab, "#member-rows tr:first-child:focus")
+    tab.resize(1280, 800)
+
+
+def a_search_on_a_phone(tab: Tab) -> None:
+    tab.js("location.hash = '#members'; scrollTo(0, 0)")
+    tab.shows("#problems", "n3")
+    search(tab, "n2")
+    lists(tab, "#member-rows .name", "n2")
+    tab.shoot("phone-search")
+    assert is_uncovered(tab, "#member-rows tr") and "problems" in tab.text("#problem-count")
+    tab.press("Escape", "Escape")
+
+
 def health_and_changing_counts(tab: Tab, n3: Agent) -> None:
     tab.click("#tab-members")
     tab.shows("#counts", "alive 4")
@@ -145,11 +213,15 @@ def finding(stage: Stage) -> None:
     long_names(tab)
     searching_keys(tab)
     values(tab, n1)
+    long_values(stage, tab, n1)
     from_a_key_to_its_value(tab)
     number_shortcuts(tab)
     searching_services(tab, n2)
+    services_in_trouble(tab, n2)
+    the_ends_of_the_members(tab)
     health_and_changing_counts(tab, n3)
     tab.resize(360, 740)
+    a_search_on_a_phone(tab)
     tab.click("#tab-store")
     a_silent_agent(tab, n1)
     tab.shoot("phone-value")

@@ -20,6 +20,11 @@ def sign_in(tab: Tab, token: str) -> None:
     tab.press(*token, "Enter")
 
 
+def requests(tab: Tab, path: str) -> list[int]:
+    """The status of each request so far."""
+    return tab.js(f"performance.getEntriesByType('resource').filter((e) => e.name.includes('{path}')).map((e) => e.responseStatus)")
+
+
 def refuses_events(tab: Tab, *words: str) -> None:
     for view in ("timeline", "spread"):
         tab.click(f"#tab-{view}")
@@ -29,13 +34,16 @@ def refuses_events(tab: Tab, *words: str) -> None:
 
 def changing_the_token(stage: Stage) -> None:
     config = stage.work / "tokens.json"
-    config.write_text(json.dumps({"http_token": FULL, "http_tokens": [{"token": SCOPED, "allow": ["read:app/"]}]}))
+    config.write_text(json.dumps({"http_token": FULL, "http_tokens": [{"token": SCOPED, "allow": ["read:app/", "write:config/web/"]}]}))
     n1 = Agent(stage, "n1", 1, "--config-file", str(config)).start()
     n1.run("kv put", "app/port", "5432")
+    n1.run("kv put", "config/web/root", "/srv")
     n1.run("kv put", "vault/key", "hidden")
     n1.run("event", "deploy")
     tab = Tab(Browser(stage), n1.web)
     tab.resize(1280, 800)
+    tab.shows("#ask", "Token required")
+    tab.js("performance.setResourceTimingBufferSize(100000)")
 
     for error in ("Wrong token.", "Wrong token (attempt 2)."):
         sign_in(tab, "wrong")
@@ -48,14 +56,21 @@ def changing_the_token(stage: Stage) -> None:
     tab.shoot("scoped")
     assert tab.each("header", "e.offsetHeight < 80") == [True], "the header needs a second line"
     tab.click("#tab-store")
-    tab.shows("#keys-refusal", "Enter a prefix")
+    tab.shows("#keys-refusal", "Enter a prefix", "app/", "config/web/")
+    tab.js("document.getElementById('key-prefix').focus()")
+    for typed in ("c", "co", "con"):
+        tab.press(typed[-1])
+        asked = len(requests(tab, "/v1/token"))
+        within("the page has looked at the prefix", lambda: len(requests(tab, "/v1/token")) > asked)
+    tab.click("#keys-refusal .chips :last-child")
+    tab.shows("#keys", "config/web/root")
     tab.js("location.hash = '#store?prefix=app/&key=vault/key'")
     tab.shows("#keys", "app/port")
     tab.shows("#value-note", "lacks the right 'read:vault/key'")
     tab.resize(360, 740)
     tab.js("scrollTo(0, 0)")
     tab.shoot("phone-scoped")
-    assert tab.js("performance.getEntriesByType('resource').filter((e) => e.responseStatus === 403).length") == 4, "the page repeats refused requests"
+    assert set(requests(tab, "/v1/kv/")) == {200} and 403 not in requests(tab, "/v1/"), "the page asks only for what the token allows"
 
     tab.click("#tab-timeline")
     tab.click("#timeline-refusal button")

@@ -6,8 +6,8 @@ import { VIEWS, bind, go, place, startAddress } from "./address.js";
 import { needingRight, read, repeat } from "./ask.js";
 import { refreshDetail, showDetail } from "./detail.js";
 import { agentTime, at, bytes, chips, endpoint, facts, loaded, make, patch, setAgentTime, short, sparkline, statusOf, troubles } from "./draw.js";
-import { noteProblems, noteSelf, refreshEarlier, refreshRecent } from "./history.js";
-import { refreshKeys, showKeys, wantMoreKeys } from "./keys.js";
+import { noteMembers, noteProblems, refreshEarlier, refreshRecent } from "./history.js";
+import { refreshKeys, saveValue, showKeys, wantMoreKeys } from "./keys.js";
 import { showMap, showWord, startMap } from "./map.js";
 import { isMemberFound, moveFocus, showMembers } from "./members.js";
 import { noteAnswer, noteSilence, refreshProblems } from "./problems.js";
@@ -77,7 +77,7 @@ function show() {
 async function refreshMembers() {
   state.members = await read(`/v1/members${document.hidden ? "" : "?health=ask"}`);
   for (const m of state.members.filter((one) => one.status === "failed" || one.status === "left")) [m.map_ms, m.rtt_ms] = [m.rtt_ms, undefined]; // nothing measures it any more, but the map keeps its place
-  noteSelf(state.members.find((m) => m.self));
+  noteMembers(state.members);
   loaded("members");
   loaded("map");
   show();
@@ -90,7 +90,7 @@ const choose = (member) => go({ member });
 function onEvents(events) {
   const has = (pattern) => events.some((event) => pattern.test(event.event));
   for (const event of events.slice(-20)) {
-    if (event.cause?.accuser && agentTime() - event.time_ms < 5000) showWord(event.cause.accuser, event.member?.name, statusOf(event.event));
+    if (event.cause?.accuser && agentTime() - event.time_ms < 5000) showWord(event.cause.accuser, event.member?.name, statusOf(event));
   }
   if (has(/^member-|^start$/)) update.members();
   if (has(/^start$|^user$/)) update.spread();
@@ -212,6 +212,7 @@ function onMove() {
   const focused = document.activeElement, isNewView = document.body.dataset.view !== place.view;
   if (isNewView) showView();
   at("search").value = place.q;
+  document.body.classList.toggle("is-searching", place.q !== "");
   at("key-prefix").value = place.prefix;
   show();
   showServices();
@@ -243,7 +244,8 @@ function onKey(event) {
   } else if (event.key === "Enter" && onRow) choose(onRow.dataset.name);
   else if ((event.key === "ArrowDown" || event.key === "ArrowUp") && (onRow || document.activeElement === at("search")) && place.view === "members") {
     moveFocus(event.key === "ArrowDown" ? 1 : -1);
-  } else if (event.key === "ArrowDown" && document.activeElement.matches("#search, #key-prefix") && list) enter(list);
+  } else if ((event.key === "Home" || event.key === "End") && onRow) moveFocus(event.key === "End" ? Infinity : -Infinity);
+  else if (event.key === "ArrowDown" && document.activeElement.matches("#search, #key-prefix") && list) enter(list);
   else if (isTyping) return;
   else if (event.key === "/") at("search").focus();
   else if (event.key === "?") at("help").showModal();
@@ -268,6 +270,7 @@ function start() {
   at("help-open").addEventListener("click", () => at("help").showModal());
   at("tile-store-box").addEventListener("click", () => look("store"));
   at("keys-more").addEventListener("click", () => { wantMoreKeys(); update.keys(); });
+  at("value-save").addEventListener("click", saveValue);
   document.addEventListener("click", onRowClick);
   document.addEventListener("keydown", onKey);
   startToken();

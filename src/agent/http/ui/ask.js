@@ -30,12 +30,22 @@ export const unless = (status) => (error) => {
 export const refusalOf = (what, error) => [make("strong", "", `${token() ? "This token" : "Your user"} may not read ${what}.`), make("span", "dim", `${error.message}.`),
   ...(token() ? [make("button", "chip sign-out", "Change the token")] : [])];
 
-// Wraps the work of a section that needs a right. After a refusal it asks again only with another token, because the agent logs each one.
+// The rights of a scoped token, or else null. The page goes by them, because the agent logs each request that it refuses.
+export const readRights = async () => (await read("/v1/token").catch(unless(404)))?.allow ?? null;
+
+// Wraps the work of a section that shows events. After a refusal it asks again only with another token.
 export function needingRight(name, what, work) {
-  let refused;
+  let refused, allowed;
+  async function attempt() {
+    if (allowed !== token() && await readRights()) return new Error("Events need http_read_token or http_token");
+    allowed = token();
+    await work();
+    return null;
+  }
+
   return async () => {
     if (refused === token()) return;
-    const error = await work().then(() => null, (one) => (one.status === 403 ? one : Promise.reject(one)));
+    const error = await attempt().catch((one) => (one.status === 403 ? one : Promise.reject(one)));
     refused = error ? token() : undefined;
     if (error) loaded(name);
     at(`${name}-section`).classList.toggle("is-refused", error !== null);

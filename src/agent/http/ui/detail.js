@@ -46,6 +46,6 @@ export async function refreshDetail(members) {
   at("why-none").hidden = records.length > 0;
   patch(at("why"), withDates(records.map((r) => {
     const [head, said] = inWords(r);
-    return line(r.at_ms, prose(head), statusOf(r.event), said);
+    return line(r.at_ms, prose(head), statusOf(r), said);
   })));
 }

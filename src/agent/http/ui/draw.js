@@ -59,6 +59,12 @@ export function keepFocus(element, box) {
   if (element && element !== document.body && isLost && !element.checkVisibility()) box.closest("section")?.focus({ preventScroll: true });
 }
 
+// The browser takes a row below a sticky heading for visible, but it heeds the row's scroll margin when it is told to scroll.
+export function focusRow(element) {
+  element.focus({ preventScroll: true });
+  element.scrollIntoView({ block: "nearest" });
+}
+
 // A redrawn button may have another count in its text, or lead elsewhere now.
 function successorOf(button, box) {
   const all = [...box.querySelectorAll("button")], hasText = (one) => one.textContent === button.textContent, hasGoal = (one) => one.dataset.go === button.dataset.go;
@@ -149,9 +155,10 @@ export function sparkline(box, lists) {
     svg("polyline", { points: points(list).join(" "), class: `line${i}` })])));
 }
 
-export const statusOf = (event) => ({ "member-join": "alive", "member-alive": "alive", "member-suspect": "suspect", "member-failed": "failed", "member-learned": "failed",
-  "member-leave": "left", "member-reap": "left", "member-update": "mark", user: "mark", query: "mark", conflict: "failed", "foreign-cluster": "failed", "problem-end": "alive",
-  "service-passing": "alive", "service-back": "mark", "service-warning": "suspect", "service-critical": "failed", "service-failed": "failed", "service-maintenance": "left", "service-removed": "left" })[event] ?? "";
+const STATUSES = { "member-join": "alive", "member-alive": "alive", "member-suspect": "suspect", "member-failed": "failed", "member-learned": "failed",
+  "member-leave": "left", "member-reap": "left", "member-update": "mark", "member-restart": "mark", user: "mark", query: "mark", conflict: "failed", "foreign-cluster": "failed", "problem-end": "alive",
+  "service-passing": "alive", "service-back": "mark", "service-warning": "suspect", "service-critical": "failed", "service-failed": "failed", "service-maintenance": "left", "service-removed": "left" };
+export const statusOf = ({ event, cause }) => (event === "member-learned" && cause?.reason === "goodbye" ? "left" : STATUSES[event] ?? "");
 
 // What the agent says of an event: the first words, and the evidence behind the colon.
 export function inWords(event) {

@@ -10,7 +10,7 @@ import { readServices, reasonOf } from "./services.js";
 const KEPT = 2000, LASTING_MOST = 500, MEETING_MS = 1000, GOSSIP_MS = 5000;
 let former = [], earlier = [], recent = [], last = "", heardAt = 0, formerUntil = 0, earlierDue = 0, hasElder = false;
 let self = null, problems = null; // null until the agent has told them
-let metAt = 0, changes = new Map(), knownFrom = Infinity;
+let metAt = 0, joinedAt = Infinity, eldestSince = Infinity, changes = new Map(), knownFrom = Infinity;
 
 // The events are in order of time. Each change makes a new list.
 export const past = { events: [], startedAt: 0 };
@@ -31,7 +31,7 @@ function subjectOf(event) {
 function isRepeat(event, before) {
   if (before === undefined || before.source === event.source) return false;
   if (event.event === "member-join" && event.time_ms - before.time_ms > GOSSIP_MS) return false; // it has restarted unseen
-  if (isChange(event)) return statusOf(before.event) === statusOf(event.event) && before.cause?.incarnation === event.cause?.incarnation;
+  if (isChange(event)) return statusOf(before) === statusOf(event) && (event.event === "member-learned" || before.cause?.incarnation === event.cause?.incarnation);
   return before.event === event.event && (!before.life || !event.life || (before.life === event.life && before.number === event.number));
 }
 
@@ -41,6 +41,8 @@ function isAtArrival(ms) {
   return ms >= start && ms - Math.max(metAt, start) < MEETING_MS;
 }
 
+const isJoinOfOther = (event, observer) => event.event === "member-join" && event.member.name !== observer;
+
 // Nobody records the end of some troubles: their reporter is gone, or it tells only what happened until this agent started.
 function endOf({ event, problem, service, text, observer }) {
   const time_ms = past.startedAt;
@@ -49,20 +51,23 @@ function endOf({ event, problem, service, text, observer }) {
   return !observer || problem.about === self.name || problem.id.startsWith("service") ? { event: "problem-end", time_ms, problem, text } : [];
 }
 
-// The last change of each member in these events, as far back as they have no gap.
+// The last change of each member in these events, as far back as they have no gap. The members that an observer met first may be much older.
 function noteChanges(events) {
   knownFrom = (events.findLast((event) => /^lost$|^member-.*-burst$/.test(event.event)) ?? events[0])?.time_ms ?? Infinity;
-  changes = new Map(events.filter((event) => isChange(event) && event.time_ms >= knownFrom).map((event) => [event.member.name, event]));
+  const joins = Map.groupBy(events.filter((event) => isJoinOfOther(event, event.observer)), (event) => event.observer);
+  const isBound = (event) => isJoinOfOther(event, event.observer) && event.time_ms - joins.get(event.observer)[0].time_ms < MEETING_MS;
+  changes = new Map(events.filter((event) => isChange(event) && event.time_ms >= knownFrom).map((event) => [event.member.name, { ...event, isBound: isBound(event) }]));
 }
 
 function join() {
   if (self === null || past.startedAt === 0) return;
   const events = [], latest = new Map();
-  metAt = (hasElder && recent.find((event) => event.event === "member-join" && event.member.name !== self.name)?.time_ms) || 0;
+  joinedAt = recent.find((event) => isJoinOfOther(event, self.name))?.time_ms ?? Infinity;
+  metAt = hasElder && joinedAt < Infinity ? joinedAt : 0;
 
   function add(event) {
     const subject = subjectOf(event), before = latest.get(subject);
-    const isMeeting = event.event === "member-join" && isAtArrival(event.time_ms) && (!before || statusOf(before.event) === "alive");
+    const isMeeting = event.event === "member-join" && isAtArrival(event.time_ms) && (!before || statusOf(before) === "alive");
     if (!isMeeting && !isRepeat(event, before)) events.push(event);
     if (subject !== null) latest.set(subject, event);
   }
@@ -76,18 +81,21 @@ function join() {
   past.events = events;
 }
 
-// Since when the member has its status. The agent itself knows nothing from before its start, so the time may only be a bound.
+// Since when the member has its status. The agent itself knows nothing from before it met the others, so the time may only be a bound.
 export function sinceOf(member) {
-  if (member.self || self === null || !isAtArrival(member.since_ms)) return { ms: member.since_ms, isBound: false };
+  if (member.self || self === null) return { ms: member.since_ms, isBound: false };
+  const isFromMeeting = member.status === "alive" && member.since_ms - Math.min(eldestSince, joinedAt) < MEETING_MS;
+  if (!isFromMeeting && !isAtArrival(member.since_ms)) return { ms: member.since_ms, isBound: false };
   if (!hasElder) return { ms: member.since_ms, isBound: true };
 
-  const change = changes.get(member.name);
-  if (change && statusOf(change.event) === member.status) return { ms: change.time_ms, isBound: false };
-  return { ms: change || member.status !== "alive" ? member.since_ms : Math.min(knownFrom, member.since_ms), isBound: true };
+  const change = changes.get(member.name), hasNoGap = member.since_ms - past.startedAt < GOSSIP_MS;
+  if (change && statusOf(change) === member.status) return { ms: change.time_ms, isBound: change.isBound };
+  return { ms: !change && member.status === "alive" && hasNoGap ? Math.min(knownFrom, member.since_ms) : member.since_ms, isBound: true };
 }
 
-export function noteSelf(member) {
-  self = member;
+export function noteMembers(members) {
+  self = members.find((m) => m.self);
+  eldestSince = members.reduce((eldest, m) => (m.self || m.status !== "alive" ? eldest : Math.min(eldest, m.since_ms)), Infinity);
   join();
 }
 

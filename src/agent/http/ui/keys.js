@@ -4,7 +4,7 @@
 // and labelled so.
 
 import { place } from "./address.js";
-import { read, refusalOf, unless } from "./ask.js";
+import { read, readRights, refusalOf, unless } from "./ask.js";
 import { age, at, bytes, keepFocus, link, make, moment, noteNoMatch, patch, prose } from "./draw.js";
 import { token } from "./token.js";
 
@@ -12,12 +12,15 @@ const PAGE = 100, SHOWN = 65536, SERVICES = "_service/";
 const MARKS = { "utf-8": [0xef, 0xbb, 0xbf], "utf-16le": [0xff, 0xfe], "utf-16be": [0xfe, 0xff] };
 // Each has what was asked, and the store's newest change at that time; then the answer or the error.
 let listed = {}, opened = {}, pages = 1, shownKey = "";
+let scopes = null; // the prefixes that a scoped token may read
 
 const decode = (base64) => Uint8Array.from(atob(base64), (c) => c.charCodeAt(0));
 const bytesOf = (entry) => (entry.key === undefined ? decode(entry.key_base64) : new TextEncoder().encode(entry.key));
 const inPath = (data) => Array.from(data, (byte) => `%${byte.toString(16).padStart(2, "0")}`).join("");
 // A key in the address: percent-encoded, except for common characters.
 const nameOf = (entry) => inPath(bytesOf(entry)).replace(/%[2-7]./g, (code) => /[\w./-]/.exec(decodeURIComponent(code))?.[0] ?? code);
+const keyInQuery = () => place.key.replace(/[^\w./%-]/gu, encodeURIComponent);
+const asBytes = (encoded) => encoded.replace(/%([\da-f]{2})/gi, (_, code) => String.fromCharCode(parseInt(code, 16)));
 const writerOf = (entry) => entry.writer ?? "a former member";
 
 // The text, and its form unless that is plain UTF-8.
@@ -43,10 +46,21 @@ function rowOf(entry) {
   return row;
 }
 
+// ---- rights. As the agent does, they let a directory be listed without its slash.
+
+const mayList = () => scopes?.some((scope) => place.prefix.startsWith(scope) || (place.prefix && scope === `${place.prefix}/`)) ?? true;
+const mayOpen = () => scopes?.some((scope) => asBytes(keyInQuery()).startsWith(asBytes(encodeURIComponent(scope)))) ?? true;
+
+function scopesInWords() {
+  const choices = make("span", "chips", ...scopes.map((prefix) => link(prefix, { prefix, key: "" }, "chip")));
+  return [make("strong", "", scopes.length === 0 ? "This token may not read keys." : "This token may read only some keys. Enter a prefix, or choose one:"),
+    choices, make("button", "chip sign-out", "Change the token")];
+}
+
 // ---- drawing. An answer to an earlier search or key never passes for the one that is awaited.
 
-const searchOf = () => JSON.stringify([place.prefix, place.q, token()]);
-const choiceOf = () => JSON.stringify([place.key, token()]);
+const searchOf = () => JSON.stringify([place.prefix, place.q, token(), scopes]);
+const choiceOf = () => JSON.stringify([place.key, token(), scopes]);
 
 function showList(count) {
   const { entries = [], more, hasHidden, warning, error, asked } = listed.asked === searchOf() ? listed : {}, focused = document.activeElement;
@@ -55,16 +69,16 @@ function showList(count) {
   at("keys-more").hidden = !more;
   keepFocus(focused, at("keys"));
 
-  patch(at("keys-refusal"), error?.status !== 403 ? []
-    : refusalOf(!token() ? "keys" : place.prefix ? "this prefix" : "all keys. Enter a prefix that it may read", error));
+  patch(at("keys-refusal"), !mayList() ? scopesInWords() : error?.status === 403 ? refusalOf("keys", error) : []);
   at("keys-warning").textContent = error && error.status !== 403 ? `The search failed: ${error.message}.` : warning ?? "";
-  at("keys-none").textContent = asked === undefined ? "Reading the keys …" : !isEmpty || place.q.trim() ? "" : place.prefix ? "No key has this prefix." : "No keys yet.";
-  noteNoMatch("keys-no-match", "key", isEmpty);
+  at("keys-none").textContent = !mayList() ? "" : asked === undefined ? "Reading the keys …" : !isEmpty || place.q.trim() ? "" : place.prefix ? "No key has this prefix." : "No keys yet.";
+  noteNoMatch("keys-no-match", place.prefix ? `key with the prefix “${place.prefix}”` : "key", isEmpty);
   at("keys-hidden").textContent = hasHidden ? `The store's ${count} entries include those of services. The prefix ${SERVICES} lists them.` : "";
 }
 
 function noteOn({ asked, entry, error }) {
   if (!place.key) return "Choose a key to see its value.";
+  if (!mayOpen()) return `Cannot read the value: this token lacks the right 'read:${place.key}'.`;
   if (asked === undefined) return document.body.classList.contains("is-stale") ? "The agent does not answer, so the value is unknown." : "Reading the value …";
   if (error) return `Cannot read the value: ${error.message}.`;
   if (!entry) return "This key does not exist. It may have been deleted or have expired.";
@@ -77,11 +91,22 @@ function showValue() {
   patch(at("value-form"), [labelOf(known.value?.form)]);
   patch(at("value"), [known.value?.text ?? ""]);
   at("value").hidden = !known.value;
+  at("value-save").hidden = !known.value;
   patch(at("value-note"), prose(noteOn(known)));
 
   const now = `${place.key} ${known.asked}`; // the value needs more room than the note before it
-  if (place.key && now !== shownKey) at("value-box").scrollIntoView({ block: "nearest" });
+  if (place.key && now !== shownKey) {
+    at("value").scrollTop = 0;
+    at("value-box").scrollIntoView({ block: "nearest" });
+  }
   shownKey = now;
+}
+
+// The page shows only the start of a long value, and no value byte for byte.
+export function saveValue() {
+  const href = URL.createObjectURL(new Blob([decode(opened.entry.value)], { type: "application/octet-stream" }));
+  Object.assign(make("a"), { href, download: opened.entry.key?.split("/").at(-1) || "value" }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60000);
 }
 
 export function showKeys(store) {
@@ -110,7 +135,7 @@ async function list() {
 }
 
 async function open() {
-  const entry = await read(`/v1/kv/?key=${place.key.replace(/[^\w./%-]/gu, encodeURIComponent)}&format=json`).catch(unless(404));
+  const entry = await read(`/v1/kv/?key=${keyInQuery()}&format=json`).catch(unless(404));
   return { entry, value: entry && readable(decode(entry.value)) };
 }
 
@@ -122,11 +147,12 @@ async function renew(known, asked, change, work) {
 }
 
 export async function refreshKeys(store) {
+  scopes = (await readRights())?.flatMap((right) => /^(?:read|write):(.*)/s.exec(right)?.[1] ?? []).filter((scope, i, all) => all.indexOf(scope) === i) ?? null;
   if (listed.asked !== searchOf()) pages = 1;
-  listed = await renew(listed, searchOf(), `${store.change} ${pages}`, list);
+  if (mayList()) listed = await renew(listed, searchOf(), `${store.change} ${pages}`, list);
 
-  const isUnchanged = opened.asked === choiceOf() && listed.entries?.some((one) => nameOf(one) === place.key && one.version === opened.entry?.version);
-  if (place.key && !isUnchanged) opened = await renew(opened, choiceOf(), store.change, open);
+  const isUnchanged = opened.asked === choiceOf() && mayList() && listed.entries?.some((one) => nameOf(one) === place.key && one.version === opened.entry?.version);
+  if (place.key && mayOpen() && !isUnchanged) opened = await renew(opened, choiceOf(), store.change, open);
   showKeys(store);
 }
 

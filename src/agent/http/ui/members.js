@@ -3,7 +3,7 @@
 // The table of members. A row is made anew only when what it shows has changed, so that a thousand of them cost little.
 
 import { isFound, place } from "./address.js";
-import { age, at, endpoint, healthOf, keepFocus, link, make, milliseconds, noteNoMatch, patch, tagsOf, troubles } from "./draw.js";
+import { age, at, endpoint, focusRow, healthOf, keepFocus, link, make, milliseconds, noteNoMatch, patch, tagsOf, troubles } from "./draw.js";
 import { sinceOf } from "./history.js";
 
 const ORDER = ["failed", "suspect", "leaving", "alive", "left", "none"];
@@ -103,11 +103,11 @@ export function showMembers(shown, all, selected) {
 export function moveFocus(step) {
   const now = document.activeElement?.closest?.("tr[data-name]");
   const lines = at("member-rows").children;
-  const next = now ? lines[[...lines].indexOf(now) + step] : lines[0];
+  const next = now ? lines[Math.max(0, Math.min(lines.length - 1, [...lines].indexOf(now) + step))] : lines[0];
   if (next) {
     for (const one of lines) one.tabIndex = -1;
     next.tabIndex = 0;
-    next.focus();
+    focusRow(next);
   }
 }
 

@@ -2,6 +2,8 @@
 //
 // The keyboard in long lists, which have the attribute data-rows. Each is one stop for Tab, and the arrows move within it.
 
+import { focusRow } from "./draw.js";
+
 const lastUsed = new WeakMap();
 let isTabbing = false;
 
@@ -26,7 +28,7 @@ function onKey(event) {
 
   const next = { ArrowDown: index + 1, ArrowUp: index - 1, Home: 0, End: controls.length - 1 }[event.key];
   if (index < 0 || next === undefined || event.ctrlKey || event.metaKey || event.altKey) return;
-  controls[next]?.focus();
+  if (controls[next]) focusRow(controls[next]);
   event.preventDefault();
 }
 

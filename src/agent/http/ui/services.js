@@ -7,8 +7,9 @@ import { read, unless } from "./ask.js";
 import { at, chips, endpoint, link, loaded, make, milliseconds, noteNoMatch, patch, prose, since } from "./draw.js";
 
 const HEALTHS = ["unhealthy", "warning", "healthy"], STATES = ["failed", "critical", "maintenance", "warning", "passing"];
-const NAMES_MOST = 1000, INSTANCES_MOST = 200, TROUBLES_MOST = 3;
+const NAMES_MOST = 1000, INSTANCES_MOST = 200, TROUBLES_MOST = 3, WARNED_MOST = 20;
 let all = [], troubles = new Map(), opened = { name: "", instances: [] };
+let warned = { index: null, instances: [] };
 let catalog = { index: null, byName: new Map() }; // all instances, which only a search needs
 
 // Counts, filters and colours all come from these.
@@ -22,31 +23,42 @@ const badgeOf = (one) => make("span", `status ${stateOf(one)}`, wordOf(stateOf(o
 const rest = (count, most) => (count > most ? make("div", "dim", `and ${count - most} more`) : null);
 const worstFirst = (instances) => instances.toSorted((a, b) => STATES.indexOf(stateOf(a)) - STATES.indexOf(stateOf(b)));
 export const reasonOf = (one) => (stateOf(one) === "failed" ? "" : [one.check && `check ${one.check}`, one.output].filter(Boolean).join(": "));
+const otherReasonsOf = (one) => (stateOf(one) === "failed" ? [] : one.also_failing ?? []).map(({ check, state }) => `check ${check} is ${state === "warning" ? "in warning" : state}`);
+const causeOf = (one, reason = reasonOf(one)) => prose([reason.trimEnd(), ...otherReasonsOf(one)].filter(Boolean).join(" · "));
+
+// The names of services ignore case: the list has them in lower case, and each instance as it was registered.
+const nameOf = (one) => one.name.toLowerCase();
+const idOf = (one) => (one.id.toLowerCase() === nameOf(one) ? null : make("bdi", "", one.id));
 
 const hasWeights = (one) => one.weights.passing !== 1 || one.weights.warning !== 1;
 const labelsOf = (one) => [...one.tags, ...Object.entries(one.meta).map(([key, value]) => `${key}=${value}`)];
 const tagsOf = (one) => make("span", "", ...labelsOf(one).map((tag) => make("span", "tag", tag)));
 const endpointOf = (one) => endpoint({ addr: one.address, port: one.port });
 
-const isInstanceFound = (one) => isFound([one.name, one.id, one.node, endpointOf(one), wordOf(stateOf(one)), one.standby ? "standby" : "", reasonOf(one), ...labelsOf(one)].join(" "));
-const isNameFound = (service) => isFound(service.name);
+// "healthy" must not find "unhealthy", so the words of the chips count only as whole terms, and for the whole service.
+const healthsSought = () => place.q.toLowerCase().split(/\s+/).filter((term) => HEALTHS.includes(term));
+const isHealthFound = (service) => healthsSought().every((term) => term === healthOf(service) || (term === "warning" && service.warning > 0));
+const isTextFound = (text) => isFound([text, ...healthsSought()].join(" "));
+
+const isInstanceFound = (one) => isTextFound([one.name, one.id, one.node, endpointOf(one), wordOf(stateOf(one)), one.standby ? "standby" : "", reasonOf(one), ...otherReasonsOf(one), ...labelsOf(one)].join(" "));
+const isNameFound = (service) => isTextFound(service.name);
 const instancesFound = (service) => (catalog.byName.get(service.name) ?? []).filter(isInstanceFound);
 
 // Beside instances with weights, a weight of 1 is worth showing too.
 function instanceOf(one, title, showsWeight = hasWeights(one)) {
-  return make("div", "instance", badgeOf(one), make("strong", "", title), one.id === one.name ? null : make("span", "", one.id), since(one.since_ms),
+  return make("div", "instance", badgeOf(one), make("strong", "", title), idOf(one), since(one.since_ms),
     make("span", "dim", endpointOf(one)), one.rtt_ms && stateOf(one) !== "failed" ? make("span", "number", milliseconds(one.rtt_ms)) : null,
     showsWeight ? make("span", "weight", `weight ${one.weight}`) : null, one.standby ? make("span", "standby", one.offered ? "standby, in use" : "standby") : null,
-    tagsOf(one), make("div", "cause", ...prose(reasonOf(one))));
+    tagsOf(one), make("div", "cause", ...causeOf(one)));
 }
 
 function troubleOf(one) {
-  return make("div", "trouble", badgeOf(one), " on ", make("bdi", "", one.node), " ", since(one.since_ms), " ", make("span", "dim", ...prose(reasonOf(one).split("\n")[0])));
+  return make("div", "trouble", badgeOf(one), " on ", make("bdi", "", one.node), " ", idOf(one), " ", since(one.since_ms), " ", make("span", "dim", ...causeOf(one, reasonOf(one).split("\n")[0])));
 }
 
 // Shows why a search has found a service whose name does not match.
 function matchOf(one) {
-  return make("div", "trouble", badgeOf(one), " on ", make("bdi", "", one.node), " ", make("span", "dim", endpointOf(one)), " ", tagsOf(one), " ", make("span", "dim", ...prose(reasonOf(one))));
+  return make("div", "trouble", badgeOf(one), " on ", make("bdi", "", one.node), " ", idOf(one), " ", make("span", "dim", endpointOf(one)), " ", tagsOf(one), " ", make("span", "dim", ...causeOf(one)));
 }
 
 function nameRow(service) {
@@ -56,7 +68,7 @@ function nameRow(service) {
   button.setAttribute("aria-expanded", String(isOpen));
   const row = make("tr", "", make("td", "name", button), make("td", "", make("span", `status ${colourOf(service)}`, `${service.healthy} of ${service.instances}`)),
     make("td", "troubles", ...found.slice(0, TROUBLES_MOST).map(isByName ? troubleOf : matchOf), rest(found.length, TROUBLES_MOST),
-      service.warning > 0 ? make("span", "status warning", `${service.warning} with a warning`) : null));
+      service.warning > 0 && !found.some((one) => one.state === "warning") ? make("span", "status warning", `${service.warning} with a warning`) : null));
   row.setAttribute("aria-selected", String(isOpen));
   return row;
 }
@@ -77,7 +89,7 @@ export function showServices() {
   at("services-off").hidden = all !== null;
   at("services-on").hidden = all === null;
   if (all === null || place.view !== "services") return;
-  const found = all.filter((one) => isNameFound(one) || instancesFound(one).length > 0);
+  const found = all.filter((one) => isHealthFound(one) && (isNameFound(one) || instancesFound(one).length > 0));
   chips(at("service-health"), "health", HEALTHS, found.map(healthOf));
   const wanted = found.filter((one) => !place.health || healthOf(one) === place.health).toSorted((a, b) => HEALTHS.indexOf(healthOf(a)) - HEALTHS.indexOf(healthOf(b)) || isDown(b) - isDown(a));
   const shown = wanted.filter((one, i) => i < NAMES_MOST || one.name === place.service), open = shown.findIndex((one) => one.name === place.service);
@@ -102,15 +114,23 @@ function showTile() {
 // null where there is no store.
 export const readServices = async (rest) => (await read(`/v1/services${rest}`).catch(unless(501)))?.services ?? null;
 
+// An instance with a warning counts as healthy, so each such service needs a request of its own.
+async function refreshWarned({ index, services }) {
+  if (warned.index === index) return;
+  const lists = await Promise.all(services.filter((one) => one.warning > 0).slice(0, WARNED_MOST).map((one) => readServices(`/${one.name}`)));
+  warned = { index, instances: lists.flat().filter((one) => one.healthy && one.state === "warning") };
+}
+
 export async function refreshServices() {
   const names = await read("/v1/services").catch(unless(501));
   all = names?.services ?? null;
   showTile();
   const name = place.service, isFresh = name !== opened.name;
   if (all !== null && place.view === "services") {
-    troubles = Map.groupBy(worstFirst(await readServices("?unhealthy")), (one) => one.name);
+    await refreshWarned(names);
+    troubles = Map.groupBy(worstFirst([...await readServices("?unhealthy"), ...warned.instances]), nameOf);
     opened = { name, instances: all.some((one) => one.name === name) ? await readServices(`/${name}`) : [] };
-    if (place.q && catalog.index !== names.index) catalog = { index: names.index, byName: Map.groupBy(await readServices("?instances"), (one) => one.name.toLowerCase()) };
+    if (place.q && catalog.index !== names.index) catalog = { index: names.index, byName: Map.groupBy(await readServices("?instances"), nameOf) };
   }
   loaded("services");
   showServices();
@@ -119,6 +139,6 @@ export async function refreshServices() {
 
 export async function servicesOf(member) {
   const instances = worstFirst(await readServices(`?node=${encodeURIComponent(member)}`) ?? []);
-  const linkOf = (one) => link(one.name, { view: "services", service: one.name, member: "", health: "", state: "", q: "" });
+  const linkOf = (one) => link(one.name, { view: "services", service: nameOf(one), member: "", health: "", state: "", q: "" });
   return [...instances.slice(0, INSTANCES_MOST).map((one) => instanceOf(one, linkOf(one))), rest(instances.length, INSTANCES_MOST)].filter(Boolean);
 }

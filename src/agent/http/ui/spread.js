@@ -12,6 +12,16 @@ const CURVE = 170, BAND = 46, LEFT = 56, RIGHT = 60;
 const WAYS = { ours: "sent here", rumour: "gossip", exchange: "state sync" };
 const CROWD = 40; // so many dots have no names
 const ROWS_MOST = 1000, NAMED_MOST = 10, FIRST_PAUSE_MS = 2000;
+const FOLLOW_MS = 3000; // in a stream of events, each one that the page follows costs the cluster a query
+// Why a member has not confirmed the event, by the agent's word for it. Only the first three count against the event.
+const REASONS = {
+  missing: { counts: true, row: "missing", words: "Missing" },
+  failed: { counts: true, row: "missing (failed)", words: "Missing" },
+  silent: { counts: true, row: "no answer", words: "No answer from" },
+  restarted: { row: "restarted since, cannot tell", words: "Restarted since, so they cannot tell" },
+  unknown: { row: "cannot tell", words: "No record of it, perhaps because they restarted or joined later" },
+  joined: { row: "joined later", words: "Joined later" },
+};
 let width = 900, events = [], members = [], newest = null, drawn = {}, isAsking = false;
 let trace = {}; // of one event: the answer or the error, and when to ask again
 
@@ -23,6 +33,19 @@ const chosen = () => (place.event ? place : newest);
 const keyOf = (address) => address && JSON.stringify([address.event, address.ltime, address.digest, address.seen]);
 const isSame = (event, address) => event.name === address.event && String(event.ltime) === address.ltime && (!address.digest || event.digest === address.digest);
 const traced = () => (trace.key === keyOf(chosen()) ? trace : {});
+
+// The agent keeps no record of large events, so only the timeline has them.
+const isLarge = (event) => event.event === "user" && !event.ltime;
+
+// A notice, if what is shown could pass for a newer event. A reader who has chosen an event minds only those of its name.
+function noteOnNewer() {
+  const shown = chosen(), isRival = (event) => !place.event || event.name === place.event;
+  const latest = events.find(isRival), large = past.events.findLast((event) => isLarge(event) && isRival(event));
+  if (large && !(latest?.heard_ms > large.time_ms)) {
+    return prose(`The newest event, ${large.name} at ${clock(large.time_ms)}, was a large one. Large events cannot be traced.${shown ? " This is an earlier event:" : ""}`);
+  }
+  return shown && latest && !isSame(latest, shown) ? [...prose(`A newer event has arrived: ${latest.name} at ${clock(latest.heard_ms)}. `), link("Show it", addressOf(latest), "link more")] : [];
+}
 
 // Lamport times may begin anew at a restart, so the agent may have found a later event that looks the same.
 function isForgotten({ answer, error }) {
@@ -41,22 +64,28 @@ function showEvents() {
     return row;
   }));
   noteNoMatch("spread-no-match", "event", found.length === 0);
-  at("spread-none").hidden = events.length > 0 || place.event !== "";
+  at("spread-none").hidden = events.length > 0 || place.event !== "" || past.events.some(isLarge);
   at("spread-list").hidden = events.length === 0;
 }
 
 // ---- who has it
 
-// The agent counts those that answer. A member that has failed is missing too, and may still get the event when it returns.
-function missingOf(answer) {
-  const receivers = new Set(answer.nodes.map((node) => node.name));
-  return members.filter((m) => m.status !== "left" && !receivers.has(m.name));
+// Members may have come, gone or returned since the answer. One that has failed may still get the event when it returns.
+function absentOf(answer) {
+  const receivers = new Set(answer.nodes.map((node) => node.name)), order = Object.keys(REASONS);
+  const told = new Map(Object.entries(answer.absent ?? {}).flatMap(([reason, names]) => names.map((name) => [name, reason])));
+  return members.filter((m) => m.status !== "left" && !receivers.has(m.name)).map(({ name, status }) => {
+    const reason = told.get(name) ?? (answer.absent ? "joined" : "missing");
+    return { name, reason: !REASONS[reason].counts ? reason : status === "failed" ? "failed" : reason === "failed" ? "silent" : reason };
+  }).sort((a, b) => order.indexOf(a.reason) - order.indexOf(b.reason));
 }
+
+const missingOf = (answer) => absentOf(answer).filter(({ reason }) => REASONS[reason].counts);
 
 // The answer, with figures for the whole cluster.
 function completed(answer) {
   const missing = missingOf(answer), all = answer.heard + missing.length, timeOf = (count) => answer.nodes[count - 1]?.after_ms ?? null;
-  return { ...answer, missing, all, half_ms: timeOf(Math.ceil(all / 2)), all_ms: timeOf(all) };
+  return { ...answer, absent: absentOf(answer), missing, all, half_ms: timeOf(Math.ceil(all / 2)), all_ms: timeOf(all) };
 }
 
 // ---- the picture
@@ -130,21 +159,24 @@ function showPicture(s) {
 // ---- in words
 
 function words(s) {
-  const silent = s.members - s.answered, parts = [`${s.name}: ${s.heard} of ${s.all} members have received it`];
+  const parts = [`${s.name}: ${s.heard} of ${s.all} members have received it`];
   const doubt = s.all_ms !== null && s.all_ms <= s.moved_ms ? ` The times may be wrong by ${milliseconds(s.moved_ms)}.` : "";
   if (s.half_ms !== null) parts.push(`half after ${milliseconds(s.half_ms)}`);
   if (s.all_ms !== null) parts.push(`all after ${milliseconds(s.all_ms)}`);
   const proviso = s.nodes.some((node) => node.hops === null) ? " where the route is known" : "";
   if (s.hops > 0) parts.push(`over at most ${s.hops} ${s.hops === 1 ? "hop" : "hops"}${proviso}`);
 
-  const names = s.missing.map((m) => (m.status === "alive" ? m.name : `${m.name} (${m.status})`));
-  const missing = names.length === 0 ? "" : ` Missing: ${some(names, names.length, NAMED_MOST)}.${silent > 0 ? ` ${silent} did not answer.` : ""}`;
-  return `${parts.join(", ")}.${doubt}${missing}`;
+  const groups = [...Map.groupBy(s.absent, ({ reason }) => REASONS[reason].words)].map(([title, group]) =>
+    ` ${title}: ${some(group.map(({ name, reason }) => (reason === "failed" ? `${name} (failed)` : name)), group.length, NAMED_MOST)}.`);
+  return `${parts.join(", ")}.${doubt}${groups.join("")}`;
 }
 
-// The missing members come first.
+// Green means that this is the newest event, and that all who were members then are known to have it.
+const colourOf = (s, isNewest) => (s.missing.length > 0 ? "suspect" : isNewest && s.absent.every(({ reason }) => reason === "joined") ? "alive" : "");
+
+// The absent members come first.
 function showNodes(s) {
-  const rows = [...s.missing.map((m) => [m.name, "–", "–", "–", m.status === "alive" ? "missing" : `missing (${m.status})`]),
+  const rows = [...s.absent.map(({ name, reason }) => [name, "–", "–", "–", REASONS[reason].row]),
     ...s.nodes.map((node) => [node.name, milliseconds(node.after_ms), String(node.hops ?? "?"), node.from ?? "–", WAYS[node.how] ?? node.how])];
   const found = rows.filter(([name, , , from, how]) => isFound(`${s.name} ${name} ${from} ${how}`));
   patch(at("spread-nodes"), found.slice(0, ROWS_MOST).map(([name, after, hops, from, how]) => make("tr", "", make("td", "name", link(name, { member: name })),
@@ -152,15 +184,15 @@ function showNodes(s) {
   noteNoMatch("spread-nodes-no-match", "member", found.length === 0);
 }
 
-function showAnswer(answer) {
+function showAnswer(answer, isNewest) {
   const room = at("spread-picture").clientWidth || width;
-  if (drawn.answer === answer && drawn.members === members && drawn.q === place.q && drawn.room === room) return;
-  drawn = { answer, members, q: place.q, room };
+  if (drawn.answer === answer && drawn.members === members && drawn.q === place.q && drawn.room === room && drawn.isNewest === isNewest) return;
+  drawn = { answer, members, q: place.q, room, isNewest };
   width = room;
 
   const s = completed(answer);
   patch(at("spread-word"), prose(words(s)));
-  at("spread-word").className = `verdict ${s.missing.length === 0 ? "alive" : "suspect"}`;
+  at("spread-word").className = `verdict ${colourOf(s, isNewest)}`;
   at("spread-note").textContent = `${s.origin === null ? "The sender is unknown, so times count from the first node that received it" : `Sent by ${s.origin}`} at ${clock(s.began_ms)}. `
     + `Each node reported how long ago it received the event, so clocks do not matter${s.moved_ms > 0 ? `. Some times were adjusted by up to ${milliseconds(s.moved_ms)} to fit the order.` : "."}`
     + (s.missing.length > 0 ? " A member is missing until it confirms the event." : "");
@@ -178,8 +210,10 @@ export function showSpread(all) {
   patch(at("spread-warning"), prose(isForgotten(now)
     ? `This agent has forgotten the event ${chosen().event} with Lamport time ${chosen().ltime}. It remembers only recent events, and none from before its start. Another agent may still trace it.`
     : now.error ? `Cannot trace this event: ${now.error.message}.` : ""));
+  const newer = noteOnNewer();
+  patch(at("spread-newer"), newer);
   at("spread-detail").hidden = !isShown;
-  if (isShown) showAnswer(now.answer);
+  if (isShown) showAnswer(now.answer, newer.length === 0);
 }
 
 // ---- asking
@@ -189,7 +223,7 @@ function isDue() {
   if (trace.key !== keyOf(chosen())) trace = { key: keyOf(chosen()), awaited: new Set(), pause: FIRST_PAUSE_MS };
   if (!trace.answer || trace.error) return true;
 
-  const awaited = missingOf(trace.answer).filter((m) => m.status !== "failed").map((m) => m.name);
+  const awaited = missingOf(trace.answer).filter(({ reason }) => reason !== "failed").map(({ name }) => name);
   if (awaited.some((name) => !trace.awaited.has(name))) trace.pause = FIRST_PAUSE_MS;
   trace.awaited = new Set(awaited);
   return awaited.length > 0 && Date.now() >= trace.answeredAt + trace.pause;
@@ -200,7 +234,9 @@ async function ask() {
   isAsking = true;
   at("spread-asking").hidden = false;
   try {
-    const answer = await read(`/v1/spread/${encodeURIComponent(event)}?${new URLSearchParams({ ltime: ltime || 0, digest: digest || 0 })}`, 60000);
+    const path = /^\.\.?$/.test(event) ? "" : encodeURIComponent(event); // a browser would resolve dots
+    const answer = await read(`/v1/spread/${path}?${new URLSearchParams({ name: event, ltime: ltime || 0, digest: digest || 0 })}`, 60000);
+    own.shownAt ??= Date.now();
     Object.assign(own, { answer, error: null, answeredAt: Date.now(), pause: own.pause * 2 });
   } catch (error) {
     own.error = error.status ? error : new Error("the agent does not answer");
@@ -214,7 +250,9 @@ async function ask() {
 
 export async function refreshSpread() {
   events = await read("/v1/spread/");
-  if (!newest || !events.some((event) => keyOf(addressOf(event)) === keyOf(newest))) newest = events[0] && addressOf(events[0]);
+  const isListed = events.some((event) => keyOf(addressOf(event)) === keyOf(newest));
+  const isFresh = !place.event && (isAsking || Date.now() - traced().shownAt < FOLLOW_MS);
+  if (!isListed || !isFresh) newest = events[0] && addressOf(events[0]);
   loaded("spread");
   showSpread(members);
   if (chosen() && !isAsking && isDue()) ask();

@@ -23,16 +23,19 @@ export function agreement(peer, store) {
     : behind <= FRESH_S ? ["alive", `equal ${age(peer.equal_epoch * 1000)} ago`] : ["suspect", `last equal ${age(peer.equal_epoch * 1000)} ago`];
 }
 
-export function inShort(store, peers, failed = []) {
-  const down = new Set(failed), others = peers.filter((p) => !down.has(p.name) && (p.up || isBehind(p.name)));
-  const found = [...others.map((p) => agreement(p, store)[0]), ...failed.map(() => "suspect")], equal = found.filter((one) => one === "alive").length;
+// After all agents have restarted, a member that has stayed away is on no list of members.
+const downOf = (failed = []) => new Set([...failed, ...[...troubles.keys()].filter((name) => troubles.get(name).cause === "member-missing")]);
+
+export function inShort(store, peers, failed) {
+  const down = downOf(failed), others = peers.filter((p) => !down.has(p.name) && (p.up || isBehind(p.name)));
+  const found = [...others.map((p) => agreement(p, store)[0]), ...[...down].map(() => "suspect")], equal = found.filter((one) => one === "alive").length;
   return { up: found.length, equal, status: isApart() || found.includes("suspect") ? "suspect" : equal === found.length ? "alive" : "" }; // "": some are not compared yet
 }
 
 // The agent no longer lists a failed replica among its peers, but the verdict counts it.
-function withFailed(peers, failed = []) {
+function withFailed(peers, failed) {
   const all = new Map(peers.map((p) => [p.name, p]));
-  for (const name of failed) all.set(name, { ...all.get(name), name, hasFailed: true });
+  for (const name of downOf(failed)) all.set(name, { ...all.get(name), name, hasFailed: true });
   return [...all.values()];
 }
 

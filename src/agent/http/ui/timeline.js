@@ -32,8 +32,8 @@ function evidenceOf(event, said) {
 function wordsOf(event) {
   const [head, said] = inWords(event), verb = (text) => make("span", "verb", ...prose(text)), memberOf = (name) => link(name, { member: name });
   if (event.service) {
-    const { name, node } = event.service;
-    return [[link(name, { view: "services", service: name, health: "", state: "", q: "" }), make("span", "dim", " on "), memberOf(node), verb(` ${head}`)], said];
+    const { name, node, id = name } = event.service, instance = id.toLowerCase() === name.toLowerCase() ? null : make("bdi", "dim", ` (${id})`);
+    return [[link(name, { view: "services", service: name.toLowerCase(), health: "", state: "", q: "" }), instance, make("span", "dim", " on "), memberOf(node), verb(` ${head}`)], said];
   }
   if (event.problem) return [[verb(event.event === "problem-begin" ? "problem" : "problem is over")], event.text];
   if (event.member?.name) return [[memberOf(event.member.name), verb(` ${head}`)], said];
@@ -45,7 +45,7 @@ function wordsOf(event) {
 
 function lineOf(event) {
   if (!lines.has(event)) {
-    const [title, said] = wordsOf(event), element = line(event.time_ms, title, event.event === "problem-begin" ? event.problem.severity : statusOf(event.event), evidenceOf(event, said));
+    const [title, said] = wordsOf(event), element = line(event.time_ms, title, event.event === "problem-begin" ? event.problem.severity : statusOf(event), evidenceOf(event, said));
     element.dataset.event = event.event;
     lines.set(event, element);
   }
