@@ -14,7 +14,7 @@ from browser import Browser
 from play import SAMPLE
 from play_client import Server
 from play_page import Page, node
-from stage import need, play, within
+from stage import freeze, need, play, thaw, within
 
 PHONE = (360, 740)
 
@@ -258,6 +258,8 @@ def a_phone_shows_what_a_tap_changes(stage, url):
     page.tap("[data-scene=split]")
     page.slide(10)
     page.js("scrollTo(0, 0)")
+    page.shoot_view("play-phone-split-first")
+    assert is_in_view(page, "#wall"), "the button is on the first screen"
     page.tap("#wall")
     within("the trees are in view", lambda: is_in_view(page, "#tree"))
     assert page.js("document.getElementById('summary').getBoundingClientRect().top") >= 0
@@ -266,9 +268,41 @@ def a_phone_shows_what_a_tap_changes(stage, url):
     assert is_in_view(page, "#tree") and page.js("document.documentElement.scrollWidth") <= PHONE[0]
 
 
+def keys_work_wherever_the_focus_is(stage, url):
+    page = open_page(stage, url, "rumour")
+    page.choose("#eager", "2")
+    page.counts("#ring", 1)
+    page.choose("[value=cut]", " ")
+    page.click(node("ring", 1))
+    page.shows("#failure-hint", "the other end")
+    page.press("Escape")
+    page.shows("#failure-hint", "both ends")
+
+    page.resize(1280, 500)
+    page.choose("#time", "4")
+    page.counts("#growth", 1)
+    page.js("document.activeElement.blur(); scrollTo(0, 100)")
+    page.press("Home")
+    within("Home scrolls", lambda: page.js("scrollY") == 0)
+    page.press(" ")
+    within("Space scrolls", lambda: page.js("scrollY") > 0)
+
+
+def an_action_names_the_later_ones_that_it_drops(stage, url):
+    page = open_page(stage, url, "failure")
+    page.click("#rewind")
+    wait(page, 3)
+    example = work(page)
+    page.click(node("ring", 2))
+    page.shows("#notice", "without its 2 later actions")
+    page.click("#notice button")
+    assert work(page) == example and page.text("#notice") == ""
+
+
 STEPS = [both_keys_go_through_the_tree, a_hasty_healing_waits_for_the_tree_or_shows_the_gossip, the_example_ends_with_equal_roots_and_right_sums,
          six_keys_are_all_shown, the_text_agrees_with_the_tree_after_a_quick_split, again_works_after_the_longest_race,
-         tabs_history_and_reloads_keep_the_work, keys_reach_the_packets, a_phone_shows_what_a_tap_changes]
+         tabs_history_and_reloads_keep_the_work, keys_reach_the_packets, a_phone_shows_what_a_tap_changes,
+         keys_work_wherever_the_focus_is, an_action_names_the_later_ones_that_it_drops]
 
 
 def steps_at(address_of):
@@ -296,6 +330,48 @@ def a_reload_keeps_the_run_of_the_command_line(stage):
     assert page.look("[location.search, player.scenario.seed]") == ["?failure", 77], "another file is shown at once"
 
 
+def choose_at_once(page, control, value):
+    """It does not wait for the run."""
+    page.js(f"Object.assign(document.getElementById('{control}'), {{value: '{value}'}}).dispatchEvent(new Event('change'))")
+
+
+def no_choice_is_lost_while_the_simulator_works(stage):
+    server = Server(stage)
+    page = open_page(stage, server.url, "rumour")
+    freeze(server.process.pid)
+    choose_at_once(page, "nodes", 16)
+    choose_at_once(page, "fanout", 3)
+    page.shows("#working", "Simulating")
+    page.shoot("play-working")
+
+    # The third choice comes between the first run and the second.
+    page.look("""(player.scene.read = new Proxy(player.scene.read, {apply(read, scene, runs) {
+        scene.read = read;
+        setTimeout(() => Object.assign(document.getElementById('loss'), {value: 0.1}).dispatchEvent(new Event('change')));
+        return read.apply(scene, runs);
+    }}), 0)""")
+    thaw(server.process.pid)
+    page.shows("#summary", "All 16 nodes knew", "10 % of the packets were lost", "Chance plays a part")
+    page.settle()
+    assert page.look("[player.scenario.nodes, player.scenario.options.store_fanout, player.scenario.loss]") == [16, 3, 0.1]
+    assert page.each("#fanout, #nodes, #loss", "e.value") == ["3", "16", "0.1"] and not page.text("#working")
+
+
+def the_advice_after_a_stop_keeps_the_runs(stage):
+    server = Server(stage)
+    page = open_page(stage, server.url, "failure")
+    page.click(node("ring", 2))
+    before = work(page)
+    server.stop()
+    page.click("#again")
+    assert "`" not in page.text("#notice")
+
+    Server(stage, *page.text("#notice.error code").removeprefix("hearsay sim play").split())
+    page.reload()
+    assert work(page) == before
+
+
 if __name__ == "__main__":
     need("chromium")
-    play([*steps_at(lambda stage: Server(stage).url), a_reload_keeps_the_run_of_the_command_line])
+    play([*steps_at(lambda stage: Server(stage).url), a_reload_keeps_the_run_of_the_command_line,
+          no_choice_is_lost_while_the_simulator_works, the_advice_after_a_stop_keeps_the_runs])

@@ -34,9 +34,10 @@ function linesOfFault(fault) {
 
 // A member that was declared failed is back when the first node counts it as alive.
 function linesOfReturns(run, probes) {
-  return probes.filter((probe) => probe.outcome === 'failed').flatMap(({who, steps}) => {
-    const back = run.views.find((v) => v.t > steps[3].from && v.of === who && v.node !== who && v.view === 'alive' && run.view(v.node, who, v.t - 1e-6) === 'failed');
-    return back ? {t: back.t, text: `${name(who)} is back, and the others take it in again.`} : [];
+  return probes.filter((probe) => probe.verdict).flatMap(({who, verdict}) => {
+    const back = run.views.find((v) => v.t > verdict.t && v.of === who && v.node !== who && v.view === 'alive' && run.view(v.node, who, v.t - 1e-6) === 'failed');
+    if (!back) return [];
+    return {t: back.t, text: verdict.isShared ? `${name(who)} is back, and the others take it in again.` : `${name(back.node)} learns that ${name(who)} is alive.`};
   });
 }
 
@@ -105,7 +106,7 @@ function drawCard(run, probe, k, now) {
   pen.dot([18, 18], 10, hasBegun ? 'ink' : 'grey');
   pen.text(k + 1, [18, 19], {size: 12, colour: 'paper', weight: 700});
   pen.text(title, [34, 19], {size: pen.width < 220 ? 11 : 14, colour: hasBegun ? 'ink' : 'dim', align: 'left', weight: 600, most: pen.width - 40});
-  if (isSpared) pen.text('not needed', [pen.width / 2, pen.height / 2 + 10], {colour: 'dim'});
+  if (isSpared) pen.text(probe.isAnswered ? 'not needed' : 'did not happen', [pen.width / 2, pen.height / 2 + 10], {colour: 'dim'});
   if (!hasBegun) return;
 
   const radius = Math.min(pen.width / 2, pen.height / 2 - 14) - 31, wider = clamp(pen.width / 2 - radius - 40, 0, radius);
@@ -154,7 +155,7 @@ function listProbes({probes}, current, now) {
 }
 
 function hint() {
-  if (linkEnd !== undefined) return `Now click the other end of the link from ${name(linkEnd)}.`;
+  if (linkEnd !== undefined) return `Now click the other end of the link from ${name(linkEnd)}, or press Escape.`;
   return tool() === 'cut' ? 'Click both ends of the link.' : 'Drag between two nodes to cut their link.';
 }
 
@@ -228,6 +229,7 @@ export const failure = {
       if (pressed !== undefined && released !== undefined && released !== pressed) player.toggle(cut(pressed, released));
     });
 
+    document.addEventListener('keydown', ({key}) => key === 'Escape' && linkEnd !== undefined && setLinkEnd(undefined));
     for (const radio of document.getElementsByName('tool')) radio.onchange = () => setLinkEnd(undefined);
 
     const show = (probe, t) => {

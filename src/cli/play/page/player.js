@@ -14,6 +14,7 @@
 //   actionAt               what a click at a point of a canvas would do, if the scene has such actions
 import {reducedMotion} from './pen.js';
 import {Run, countUntil, endOf, ending, inMilliseconds} from './run.js';
+import {count} from './words.js';
 
 const NETWORK = {warm: true, latency: 0.07, jitter: 0.02}; // so slow that people can see packets
 const FAULTS_MOST = 64;
@@ -25,6 +26,7 @@ export class Player {
   jobs = 0; // that wait for the simulator
   #queue = Promise.resolve();
   #stillFor = 0;
+  #hasNewSettings = false;
   #kept = new Map(); // by scene, what the user has left there
 
   // view has draw(), and tell(text, {isError, offer}) for notices.
@@ -48,19 +50,22 @@ export class Player {
     this.view.draw();
   }
 
-  // Jobs run one after the other, and the time stands still meanwhile.
+  // Jobs run one after the other, and the time stands still meanwhile. Until the last one is done, the controls show what the user has chosen.
   later(job) {
     this.jobs++;
     this.draw();
     this.#queue = this.#queue.then(job).catch((error) => this.fail(error)).finally(() => {
-      this.jobs--;
+      if (--this.jobs === 0 && this.#hasNewSettings) {
+        this.#hasNewSettings = false;
+        if (this.story) this.scene.showSettings(this.scenario);
+      }
       this.draw();
     });
   }
 
   fail(error) {
     this.isPaused = true;
-    if (this.story) this.scene.showSettings(this.scenario);
+    this.#hasNewSettings = true;
     this.view.tell(error.message, {isError: true});
     if (error.name !== 'Error') reportError(error); // no refusal, but a fault of this page
   }
@@ -93,7 +98,7 @@ export class Player {
   // With reduced motion, a scene opens with its result and stands still.
   async open(scene, scenario) {
     await this.#film(scene, scenario, scene.begin);
-    scene.showSettings(scenario);
+    this.#hasNewSettings = true;
     this.view.tell('');
     this.isPaused = reducedMotion.matches;
     this.now = this.isPaused ? this.story.moments.at(-1)?.t ?? scene.begin : scene.begin;
@@ -112,7 +117,7 @@ export class Player {
     this.#keep();
     if (!work.story) await this.#film(scene, work.scenario, scene.begin);
     Object.assign(this, {scene, ...work});
-    scene.showSettings(work.scenario);
+    this.#hasNewSettings = true;
     this.view.tell('');
   }
 
@@ -124,20 +129,21 @@ export class Player {
 
   // The new run does not inherit the time by which playing has lengthened the old one.
   restart(edit) {
+    const {scene} = this;
     this.later(async () => {
-      if (!this.story) return;
+      if (!this.story || scene !== this.scene) return;
 
-      const {scene} = this, scenario = edit(this.scenario);
+      const scenario = edit(this.scenario);
       const changes = scenario.faults.flatMap((f) => [f.at, endOf(f)]).filter((t) => t <= scenario.duration);
       const needed = Math.floor(Math.max(scene.begin, ...changes)) + scene.span;
       await this.open(scene, {...scenario, duration: Math.max(scene.begin + scene.span, Math.min(scenario.duration, needed))});
     });
   }
 
-  // edit(faults, at) returns the new faults. An action in the past drops those that have not begun yet.
+  // edit(faults, at) returns the new faults. An action in the past drops those that have not begun yet, and says so.
   act(edit) {
     this.later(async () => {
-      const {scene, scenario} = this, at = inMilliseconds(this.now + 0.002);
+      const {scene, scenario, runs, story, now} = this, at = inMilliseconds(this.now + 0.002);
       if (at >= scene.longest) throw new Error('This run has reached its end. Rewind it, or press Clear.');
 
       const faults = edit(scenario.faults.filter((f) => f.at < at), at);
@@ -145,9 +151,18 @@ export class Player {
 
       const duration = Math.min(scene.longest, Math.ceil(at + scene.span));
       await this.#film(scene, {...scenario, faults, duration}, Math.min(at - 0.001, scenario.duration), this.runs);
-      this.view.tell('');
       this.now = at + 1e-4; // just behind it, however the end of a fault is rounded
+
+      const dropped = scenario.faults.filter((f) => f.at >= at).length, undo = () => this.later(() => this.#undo({scene, scenario, runs, story, now}));
+      if (dropped === 0) this.view.tell('');
+      else this.view.tell(`The run goes another way from here, without its ${count(dropped, 'later action')}.`, {offer: {words: 'Undo', run: undo}});
     });
+  }
+
+  #undo(work) {
+    this.#keep();
+    Object.assign(this, work);
+    this.view.tell('');
   }
 
   // Ends the fault if it is going on, and else begins it.

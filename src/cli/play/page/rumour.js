@@ -151,6 +151,7 @@ function choose(select, value) {
 function restart(player, origin) {
   const nodes = +$('nodes').value, options = {store_fanout: +$('fanout').value, store_eager: +$('eager').checked};
   const changes = {nodes, loss: +$('loss').value, faults: [write(origin % nodes)]};
+  $('origin').value = origin; // the next choice may come before this run
   player.restart((scenario) => ({...scenario, ...changes, options: {...scenario.options, ...options}}));
 }
 
@@ -198,8 +199,9 @@ export const rumour = {
     const lesson = scenario.options.store_eager === 0 ?
       `Push sent ${push} messages, pull ${pull} and push-pull ${both}. Push wastes copies, and pull has to keep asking.` :
       'Eager copies do not wait for a round, so the mode hardly matters.';
+    const loss = scenario.loss > 0 ? `, although ${number(scenario.loss * 100)}\u00a0% of the packets were lost` : '';
     return `All ${nodes} nodes knew after ${rounds(first)} rounds with ${first.mode}, ${rounds(second)} with ${second.mode} and ` +
-      `${rounds(third)} with ${third.mode}. ${lesson}`;
+      `${rounds(third)} with ${third.mode}${loss}. ${lesson} Chance plays a part in each run, so press Again to compare.`;
   },
 
   draw(story, now) {

@@ -15,9 +15,10 @@ const OLD_KEYS = {at: 1, fault: 'write', for: 10, rate: 100, bytes: 20}; // writ
 
 // A write enters the tree once gossip has had time to spread it. With these options, gossip is over and the key is in the tree after
 // RIPE_AFTER seconds. With the agent's defaults, gossip would go on for 15 s, and often cross a healed split before any comparison.
+// With a higher fan-out, it would be over within a second, before anybody can heal the split.
 // With surveys, nodes may take a quick split for blocked UDP, and then send each packet a second time over TCP.
-const OPTIONS = {store: 1, store_mode: 1, store_interval_ms: 250, store_eager: 0, surveys: 0};
-const RIPE_AFTER = 3.2;
+const OPTIONS = {store: 1, store_mode: 1, store_fanout: 1, store_interval_ms: 300, store_eager: 0, surveys: 0};
+const RIPE_AFTER = 3.9;
 
 const isAcross = (a, b) => (a < NODES / 2) !== (b < NODES / 2);
 const wallAt = (faults, t) => faults.find((f) => f.fault === WALL.fault && f.at <= t && t < endOf(f));
@@ -52,7 +53,16 @@ function readSplit({run, keys, comparisons}, wall, next, freeAt) {
 
   const everywhereAt = Math.max(healedAt, ...missing.map((key) => key.everywhereAt));
   const equalAt = Math.max(findEqualRoots(run, everywhereAt), ...shown.map((c) => c.until + 1e-6));
-  return {wall, healedAt, missing, shown, gossiped, everywhereAt, equalAt: equalAt < (next?.at ?? Infinity) ? equalAt : Infinity};
+  const spent = missing.filter((key) => healedAt < key.t + RIPE_AFTER - 0.001 && firstAcross(key) && isOfTree(firstAcross(key)));
+  return {wall, healedAt, missing, shown, gossiped, spent, everywhereAt, equalAt: equalAt < (next?.at ?? Infinity) ? equalAt : Infinity};
+}
+
+// Gossip may also miss a node without a split, or on one side of it. Adds a comparison for each key that then came by tree only in that way.
+function withOtherComparisons(shown, comparisons) {
+  const delivers = (c) => c.moved.some((key) => key.by.some((p) => c.packets.includes(p)));
+  const isFree = (c) => shown.every((other) => c.until < other.from || other.until < c.from);
+  const others = chooseComparisons(comparisons.filter((c) => delivers(c) && isFree(c)), shown.flatMap((c) => c.moved));
+  return [...shown, ...others].sort((a, b) => a.from - b.from);
 }
 
 const pairOf = ({pair}) => pair.map(name).join(' and ');
@@ -63,22 +73,32 @@ function resultOf(comparison) {
   return `${pairOf(comparison)} compared their Merkle trees, and moved ${keys} with ${count(bytes, 'byte')}.`;
 }
 
-function linesOfSplit({wall, healedAt, missing, shown, gossiped, everywhereAt, equalAt}) {
+const linesOfComparison = (c) => [
+  {t: c.from, text: `${pairOf(c)} see that their root hashes differ. They compare their trees, and descend only where the hashes differ.`},
+  {t: c.until, text: resultOf(c)},
+];
+
+function lineOfWrite(key, walls) {
+  const reachesAll = key.everywhereAt < Infinity && !key.by.some(isOfTree);
+  const reach = reachesAll && !walls.some((wall) => wall.at < key.everywhereAt && key.t < endOf(wall)) ? 'spreads it to all nodes' : 'begins to spread it';
+  return {t: key.t, text: `${name(key.writer)} writes the key ${lettersOf([key])}. Gossip ${wallAt(walls, key.t) ? 'spreads it only on its side of the split' : reach}.`};
+}
+
+// `all` are the comparisons of the whole story.
+function linesOfSplit({wall, healedAt, missing, shown, gossiped, spent, everywhereAt, equalAt}, all) {
   const splits = {t: wall.at, text: 'The network splits. Each side can still write, but it hears nothing of the other.'};
   if (missing.length === 0) return [splits, {t: healedAt, text: 'The network heals. The stores do not differ, so there is nothing to repair.'}];
 
   const ends = `All ${NODES} nodes had the keys ${seconds(everywhereAt - healedAt)} after the healing, and their roots are equal again.`;
+  const next = spent.length > 0 ? `Gossip about ${lettersOf(spent)} ends before it gets across, so that is left to the trees.` : 'Now the nodes have to find that out.';
+  const isOnShow = shown.length === 1 && shown[0] === all.findLast((c) => c.from <= equalAt);
   return [
     splits,
-    {t: healedAt, text: `The network heals, and the stores differ in ${count(missing.length, 'key')}. Now the nodes have to find that out.`},
+    {t: healedAt, text: `The network heals, and the stores differ in ${count(missing.length, 'key')}. ${next}`},
     ...gossiped.map(({key, packet}) => ({
       t: packet.t, text: `Gossip is still spreading the key ${lettersOf([key])}, and carries it from ${name(packet.node)} to ${name(packet.to)}.`,
     })),
-    ...shown.flatMap((c) => [
-      {t: c.from, text: `${pairOf(c)} see that their root hashes differ. They compare their trees, and descend only where the hashes differ.`},
-      {t: c.until, text: resultOf(c)},
-    ]),
-    {t: equalAt, text: shown.length === 1 ? `${resultOf(shown[0])} ${ends}` : ends},
+    {t: equalAt, text: isOnShow ? `${resultOf(shown[0])} ${ends}` : ends},
   ];
 }
 
@@ -143,7 +163,7 @@ function drawWaiting(pen, {run, keys, shown}, drawNode, now) {
   const hasSameKeys = keys.every(({since}) => (since[pair[0]] <= now) === (since[pair[1]] <= now));
 
   let words = hasSameKeys ? 'The same keys give the same root hash.' : 'A new key enters the tree after about 3 s.';
-  if (differs) words = wallAt(run.scenario.faults, now) ? 'The roots differ, but the split hides that.' : 'The roots differ until both trees have the keys.';
+  if (differs) words = wallAt(run.scenario.faults, now) && isAcross(...pair) ? 'The roots differ, but the split hides that.' : 'The roots differ until both trees have the keys.';
 
   drawRoots(pen, pair, differs, words, drawNode);
   put(pen.canvas, 'ariaLabel', words);
@@ -177,17 +197,14 @@ export const split = {
 
   read([run]) {
     const keys = findKeys(run), comparisons = findComparisons(run, keys), walls = run.scenario.faults.filter((f) => f.fault === WALL.fault);
-    const splits = [], shown = [];
+    const splits = [], across = [];
     walls.forEach((wall, i) => {
-      splits.push(readSplit({run, keys, comparisons}, wall, walls[i + 1], shown.at(-1)?.until ?? 0));
-      shown.push(...splits[i].shown);
+      splits.push(readSplit({run, keys, comparisons}, wall, walls[i + 1], across.at(-1)?.until ?? 0));
+      across.push(...splits[i].shown);
     });
 
-    const writes = keys.map((key) => {
-      const reach = wallAt(walls, key.t) ? 'only on its side of the split' : 'to all nodes';
-      return {t: key.t, text: `${name(key.writer)} writes the key ${lettersOf([key])}. Gossip spreads it ${reach}.`};
-    });
-    const lines = [...splits.flatMap(linesOfSplit), ...writes];
+    const shown = withOtherComparisons(across, comparisons);
+    const lines = [...splits.flatMap((one) => linesOfSplit(one, shown)), ...shown.flatMap(linesOfComparison), ...keys.map((key) => lineOfWrite(key, walls))];
     const focus = [...shown.flatMap((c) => c.packets), ...splits.flatMap((s) => s.gossiped.map(({packet}) => packet))];
     const moments = [...new Set([...lines.map((line) => line.t), ...run.keys.map((k) => k.t), ...focus.map((p) => p.arrives)])];
     return {run, keys, splits, shown, lines, moments, packets: run.packets, focus, end: Infinity};
@@ -198,7 +215,7 @@ export const split = {
     if (!isHealingDue(run.scenario.faults, now)) return text;
 
     const newest = lettersOf(keys.filter((key) => key.t <= now).slice(-1));
-    return `${text} The network heals as soon as ${newest} is in the Merkle trees, about 3 s after the write.`;
+    return `${text} The network heals as soon as ${newest} is in the Merkle trees and its gossip has ended, about 4 s after the write.`;
   },
 
   draw(story, now) {
