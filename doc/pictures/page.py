@@ -26,12 +26,14 @@ with Stage() as stage:
         agent.start().register({"name": agent.name.split("-")[0], "port": 8080})
 
     tab = Tab(Browser(stage), f"{agents[0].web}/ui/")
+    tab.resize(1440, 1100)  # with room for the map
     tab.shows("#counts", f"all {len(NAMES)}")
     agents[1].run("event", "deploy", "v2")
     within("some probes", lambda: any(int(word) >= PROBES for word in tab.text("#tile-probes").split() if word.isdigit()))
 
     agents[-1].stop(signal.SIGKILL)
     tab.shows("#timeline-lines", "cache-2 failed", "is gone")
+    tab.shows("#timeline-lines .diagnosis", "cache-2")
     tab.shows("#tile-services", "1 unhealthy")
     tab.shows("#tile-store-box", "6 of 7")
     tab.shows("body", "force-leave cache-2")
