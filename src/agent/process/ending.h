@@ -19,11 +19,11 @@ struct ending {
     struct agent *agent;
     struct dispatch *dispatch;
     const struct web *web;
-    uint64_t leave_limit_ms; /* the longest that a leave may take */
-    uint64_t began_ms;       /* on the loop's clock */
-    uint64_t traps_until_ms; /* the same */
+    uint64_t leave_limit_ms;  /* the longest that a leave may take */
+    uint64_t began_ms;        /* on the loop's clock */
+    uint64_t traps_until_ms;  /* the same */
     uint64_t counts_until_ms; /* the same; 0 = the counters are still open */
-    bool can_outlive;        /* scripts survive the agent */
+    bool can_outlive;         /* scripts survive the agent */
     bool is_leave_over;
 };
 
