@@ -110,6 +110,13 @@ def try_keys(api):
     within("the store has a peer", lambda: api.call("GET", "/v1/store")["peers"])
 
 
+def try_totals(api):
+    api.call("PUT", "/v1/kv/_counter/hits/edited", "many")
+    for method, target in ("POST", "/v1/counters/hits"), ("PUT", "/v1/gauges/load"):
+        api.call(method, target, "-3")
+        api.call("GET", f"{target}?partial")
+
+
 def try_services(api):
     service = {"name": "web", "port": 80, "tags": ["v2"], "meta": {"zone": "a"}, "checks": [{"ttl": "1m"}]}
     api.call("POST", "/v1/self/services", json.dumps(service))
@@ -133,6 +140,7 @@ def every_answer_fits_the_description(stage):
     try_members(api)
     try_events_and_queries(api, a)
     try_keys(api)
+    try_totals(api)
     try_services(api)
 
     for target in "/healthz", "/readyz", "/metrics", "/openapi.json", "/ui/", "/v1/status", "/v1/timeline", "/v1/timeline/earlier":
