@@ -100,7 +100,7 @@ STORY(a_stray_datagram_is_not_blamed_on_a_key_unless_it_has_a_label_or_a_known_s
     static const char labelled[40] = "\xf4\x04prod\x01";
     start_with(c, 3, all_have_one_key_and_diagnosis);
 
-    char stray[40] = {0, 0x81};
+    char stray[40] = "\x00\x81";
     for (unsigned first = 0; first < 256; first++, advance(c, seconds(5))) {
         stray[0] = (char)first;
         struct hearsay_address outside = {.bytes = {192, 0, 2, (uint8_t)first}, .size = 4, .port = 7946};
