@@ -4,7 +4,6 @@
  */
 #include "lib/story.h"
 
-#include <hearsay/problems.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -79,26 +78,19 @@ static void send_garbage(struct story *c, struct hearsay_address from, const cha
     host_drain(host_of(c, n1));
 }
 
-static unsigned blames_of_n1(struct story *c)
-{
-    unsigned count = 0;
-    const struct hearsay_problems *list = hearsay_node_problems(host_of(c, n1)->node);
-    for (const struct hearsay_problem *p = nullptr; (p = hearsay_problems_next(list, p)) != nullptr;) {
-        count += strncmp(p->kind->id, "wrong-", strlen("wrong-")) == 0;
-    }
-    return count;
-}
+static unsigned blames; /* of a key or a label, by any node */
 
-static void all_have_one_key_and_diagnosis(struct story *c, struct hearsay_options *options, unsigned number)
+static void count_blames(void *, struct host *, const struct hearsay_event *event)
 {
-    all_have_one_key(c, options, number);
-    options->diagnosis = 1;
+    blames += event->type == HEARSAY_REFUSED && (strstr(event->text, "key") != nullptr || strstr(event->text, "label") != nullptr);
 }
 
 STORY(a_stray_datagram_is_not_blamed_on_a_key_unless_it_has_a_label_or_a_known_sender)
 {
     static const char labelled[40] = "\xf4\x04prod\x01";
-    start_with(c, 3, all_have_one_key_and_diagnosis);
+    start_with(c, 3, all_have_one_key);
+    story_world(c)->options.on_event = count_blames;
+    blames = 0;
 
     char stray[40] = "\x00\x81";
     for (unsigned first = 0; first < 256; first++, advance(c, seconds(5))) {
@@ -108,15 +100,15 @@ STORY(a_stray_datagram_is_not_blamed_on_a_key_unless_it_has_a_label_or_a_known_s
         beside_n3.port = 53;
         send_garbage(c, outside, stray, sizeof stray);
         send_garbage(c, beside_n3, stray, sizeof stray);
-        expect(c, blames_of_n1(c) == 0, "a scanner's datagram that begins with %u is not blamed on settings", first);
+        expect(c, blames == 0, "a scanner's datagram that begins with %u is not blamed on settings", first);
     }
 
     advance(c, seconds(60));
     stray[0] = 1;
     send_garbage(c, world_address(host_of(c, n2)->place), stray, sizeof stray);
-    expect(c, blames_of_n1(c) == 1, "the same from a member is");
+    expect(c, blames == 1, "the same from a member is");
     send_garbage(c, (struct hearsay_address){.bytes = {192, 0, 2, 1}, .size = 4, .port = 7946}, labelled, sizeof labelled);
-    expect(c, blames_of_n1(c) == 2, "and so is a stranger's datagram with another label");
+    expect(c, blames == 2, "and so is a stranger's datagram with another label");
 }
 
 STORY(plaintext_is_refused_where_a_key_is_set)

@@ -48,6 +48,7 @@ static int start_fetching(void **state)
     uint8_t bytes[128];
     (void)state;
     neighbours_init(&play, on_output);
+    play.options.rings = 0; /* or the stream would stay open for the next event */
     neighbours_start(&play);
     neighbour_appears(&play, 2);
     opened = fetching = 0;
