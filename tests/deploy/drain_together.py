@@ -4,6 +4,7 @@
 # `hearsay service drain` keeps the service up, whatever the other hosts do. HEARSAY_LAST may name the program of the last release.
 import os
 import signal
+import sys
 
 from shop import Gated, catalog, drain, healthy, reasons, start_hosts
 from stage import Agent, play_side_by_side, within
@@ -91,6 +92,29 @@ def a_failed_host_blocks_until_it_is_removed(stage):
     assert done.returncode == 0 and "No other host has an instance" in done.stderr, done
 
 
+def a_host_whose_service_deregisters_during_its_drain_still_has_it(stage):
+    n1, n2 = start_hosts(stage, 2)
+    deregister = f"{sys.argv[1]} service deregister --rpc-addr {n2.ip} shop"
+
+    running = Gated(n2, "--timeout", "1s").await_command()
+    n2.run("service deregister", "shop")
+    assert "n2 is out" in refusal(n1)
+
+    # The new release never registers, so only the rollback on that host may go ahead.
+    running.open_gate()
+    assert running.wait() == 1
+    assert "n2 is out" in refusal(n1)
+    n2.run("service maint", "shop", "--reason", "new disk")
+    rollback = Gated(n2).await_command()
+    n2.register({"name": "shop", "port": 80})
+    rollback.finish()
+    assert reasons(n2) == {"shop": "new disk"}
+
+    assert drain(n2, "--timeout", "1s", run=deregister).returncode == 1
+    n2.run("service maint", "shop", "--off")
+    assert [instance["node"] for instance in catalog(n2)["services"]] == ["n1"]
+
+
 def an_agent_that_has_not_joined_does_not_take_itself_for_the_only_host(stage):
     (stage.work / "shop.json").write_text('{"services": [{"name": "shop"}]}')
     n1 = Agent(stage, "n1", 1, "--config-file", f"{stage.work}/shop.json", "--retry-join", Agent(stage, "n2", 2).ip).start()
@@ -116,4 +140,5 @@ play_side_by_side([
     the_last_healthy_host_refuses_and_the_one_that_is_out_goes_ahead, instances_count_and_not_hosts,
     of_two_drains_that_start_together_one_waits, of_five_only_as_many_go_ahead_as_keep_allows, a_host_that_does_not_answer_is_not_counted,
     a_failed_host_blocks_until_it_is_removed, an_agent_that_has_not_joined_does_not_take_itself_for_the_only_host,
+    a_host_whose_service_deregisters_during_its_drain_still_has_it,
     *[a_member_of_the_last_release_counts_and_runs_no_handler] * ("HEARSAY_LAST" in os.environ)])

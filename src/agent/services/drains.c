@@ -90,6 +90,11 @@ static void explain_check(const struct check *check, struct text *fault)
 /* Appends why it does not serve yet, if that is so. */
 static void examine(struct own *own, struct slice *slice, struct text *fault)
 {
+    if (own->is_vacant) {
+        text_puts(fault, "it has not registered again");
+        return;
+    }
+
     for (size_t i = 0; i < own->d.check_count; i++) {
         if (!has_passed(own->checks[i])) {
             check_hasten(own->checks[i]);
@@ -249,8 +254,31 @@ bool drains_hold_out(const struct own *own)
     return is_at_work(find_by_name(own->registry, own->d.name));
 }
 
+/* Another instance of the same service at this agent, or nullptr. */
+static struct own *find_sibling(const struct own *own)
+{
+    struct own *other = own->registry->first;
+    while (other != nullptr && (other == own || strcasecmp(other->d.name, own->d.name) != 0)) {
+        other = other->next;
+    }
+    return other;
+}
+
+bool drains_keep_place(struct own *own)
+{
+    own->is_vacant = own->drained != nullptr && drains_hold_out(own) && find_sibling(own) == nullptr;
+    own->registry->has_had_vacancy |= own->is_vacant;
+    return own->is_vacant;
+}
+
 void drains_adopt(struct own *own)
 {
+    struct own *former = own->registry->has_had_vacancy ? find_sibling(own) : nullptr;
+    if (former != nullptr && former->is_vacant) {
+        registry_keep_removal(own->registry, former->d.id);
+        registry_drop(own->registry, former);
+    }
+
     const struct drain *drain = find_by_name(own->registry, own->d.name);
     if (is_at_work(drain) && own->drained == nullptr) {
         take_out(own, drain->reason);

@@ -36,7 +36,10 @@ void drains_close(struct registry *r);
 
 /* Is a drain at work on it, so that it must stay out? */
 bool drains_hold_out(const struct own *own);
-/* A service that registers while its drain is at work is taken out too. */
+/* For an instance that deregisters, as many programs do when they stop. If a drain is at work and it is the last one here, it stays in
+ * maintenance until another registers, and the result is true. Otherwise other hosts would forget that this one has the service. */
+[[nodiscard]] bool drains_keep_place(struct own *own);
+/* A service that registers takes the place that was kept for it. While its drain is at work, it is taken out too. */
 void drains_adopt(struct own *own);
 /* Writes DRAIN_DOCUMENT. */
 void drains_describe(void *agent, struct text *out);
