@@ -92,6 +92,26 @@ def a_failed_host_blocks_until_it_is_removed(stage):
     assert done.returncode == 0 and "No other host has an instance" in done.stderr, done
 
 
+def a_host_that_reboots_is_awaited(stage):
+    """The packaged agent leaves at every shutdown."""
+    n1, n2 = start_hosts(stage, 2)
+    n2.stop(signal.SIGINT)
+    within("its entry is gone", lambda: "n2" not in n1.run("kv list", "_service/"))
+
+    done = drain(n1, "--wait", "0", run="echo has run")
+    assert done.returncode == 1 and done.stdout == "" and "n2 may be rebooting" in done.stderr, done
+    assert drain(n1, "--keep", "0").returncode == 0
+
+    waiting = Gated(n1)
+    within("the drain waits", waiting.is_waiting)
+    n2.start()
+    within("n2 is a member again", lambda: "n2" in n1.run("members", "--status", "alive"))
+    assert not waiting.has_begun() and healthy(n1) == ["n1"]
+
+    n2.register({"name": "shop"})
+    waiting.await_command().finish()
+
+
 def a_host_whose_service_deregisters_during_its_drain_still_has_it(stage):
     n1, n2 = start_hosts(stage, 2)
     deregister = f"{sys.argv[1]} service deregister --rpc-addr {n2.ip} shop"
@@ -140,5 +160,5 @@ play_side_by_side([
     the_last_healthy_host_refuses_and_the_one_that_is_out_goes_ahead, instances_count_and_not_hosts,
     of_two_drains_that_start_together_one_waits, of_five_only_as_many_go_ahead_as_keep_allows, a_host_that_does_not_answer_is_not_counted,
     a_failed_host_blocks_until_it_is_removed, an_agent_that_has_not_joined_does_not_take_itself_for_the_only_host,
-    a_host_whose_service_deregisters_during_its_drain_still_has_it,
+    a_host_that_reboots_is_awaited, a_host_whose_service_deregisters_during_its_drain_still_has_it,
     *[a_member_of_the_last_release_counts_and_runs_no_handler] * ("HEARSAY_LAST" in os.environ)])

@@ -5,14 +5,19 @@
 #include "agent/rpc/requests.h"
 
 #include "agent/services/drains.h"
+#include "agent/services/registry.h"
 
-static void answer(struct session *session, uint64_t seq, const struct drain_report *report)
+static void answer(struct session *session, uint64_t seq, const char *name, const struct drain_report *report)
 {
+    uint64_t ago_ms;
+    const char *departed = instances_last_departure(&session->agent->registry->instances, name, &ago_ms);
+
     session_answer(session, seq,
                    FIELDS(field_str("Node", session->agent->name), field_str_if_any("Rival", report->rival),
                           field_str_if_any("Maintenance", report->maintenance), field_uint("Instances", report->instances),
                           field_uint("Serving", report->serving), field_uint("Drained", report->drained),
-                          field_str_if_any("Fault", report->fault.data)));
+                          field_str_if_any("Fault", report->fault.data), field_str_if_any("Departed", departed),
+                          FIELD_IF(departed != nullptr, field_uint("DepartedMs", ago_ms))));
 }
 
 static struct op_result check_request(const struct agent *agent, struct hearsay_bytes name, struct hearsay_bytes reason)
@@ -43,7 +48,7 @@ bool drain_request(struct session *session, uint64_t seq, struct hearsay_bytes b
     struct drain_report report;
     drains_step(session->agent->registry, &request, &report);
 
-    answer(session, seq, &report);
+    answer(session, seq, request.name, &report);
     text_deinit(&report.fault);
     return true;
 }

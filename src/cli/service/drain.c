@@ -212,7 +212,8 @@ const struct command command_service_drain = {
     .text =
         "  Takes this host's instances of a service out, runs the command, and puts them back when they serve: their checks pass anew,\n"
         "  and their offered address accepts connections. Otherwise they stay out until the next good drain, and the exit code is not 0.\n"
-        "  It does not begin while too few healthy instances would remain, and it never ends an operator's maintenance.\n\n"
+        "  It does not begin while too few healthy instances would remain, and it never ends an operator's maintenance.\n"
+        "  If the only other instance has just gone, it gives that host two minutes to reboot, or --wait if that is longer.\n\n"
         "    hearsay service drain web -- systemctl restart web\n",
     .flags = flags,
     .least = 2,

@@ -24,6 +24,9 @@ struct drain_state {
     char node[3 * HEARSAY_NAME_MAX + 1];
     char rival[DRAIN_REASON_MAX + 1], maintenance[DRAIN_REASON_MAX + 1], fault[DRAIN_REASON_MAX + 1];
     uint64_t instances, serving, drained;
+
+    char departed[3 * HEARSAY_NAME_MAX + 1]; /* the other host whose instance has gone last */
+    uint64_t departed_ms;                    /* how long ago */
 };
 
 struct drain {

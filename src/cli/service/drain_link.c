@@ -13,14 +13,16 @@ static constexpr int ANSWER_MS = 10000;
 
 static bool read_state(struct hearsay_bytes answer, struct drain_state *state)
 {
-    struct hearsay_bytes node = {}, rival = {}, maintenance = {}, fault = {};
+    struct hearsay_bytes node = {}, rival = {}, maintenance = {}, fault = {}, departed = {};
     bool is_read = ANSWER_READ(answer, INTO("Node", &node), INTO("Rival", &rival), INTO("Maintenance", &maintenance), INTO("Fault", &fault),
-                               INTO("Instances", &state->instances), INTO("Serving", &state->serving), INTO("Drained", &state->drained));
+                               INTO("Instances", &state->instances), INTO("Serving", &state->serving), INTO("Drained", &state->drained),
+                               INTO("Departed", &departed), INTO("DepartedMs", &state->departed_ms));
 
     plain_into(state->node, sizeof state->node, node);
     plain_into(state->rival, sizeof state->rival, rival);
     plain_into(state->maintenance, sizeof state->maintenance, maintenance);
     plain_into(state->fault, sizeof state->fault, fault);
+    plain_into(state->departed, sizeof state->departed, departed);
     return is_read;
 }
 

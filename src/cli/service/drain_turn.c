@@ -5,6 +5,9 @@
  * are not claimed. Of all drains that go ahead, the one that claimed last has seen the claims of all others, so what it counted stays.
  *
  * Drains that block each other agree by name: the one on the host with the later name withdraws its claim for a while.
+ *
+ * A host that reboots leaves the cluster, just as one that retires does. Only time tells them apart, so a drain takes its host for the
+ * only one once the last other instance has been gone for a while.
  */
 #include "cli/service/drain.h"
 
@@ -21,6 +24,7 @@ static constexpr uint64_t HOSTS_MAX = 16384;
 static constexpr size_t HOSTS_NAMED = 5;
 static constexpr int RETRY_MS = 400;
 static constexpr int AFTER_LOSS_MS = 2000; /* a drain that was at work when the agent restarted reconnects sooner */
+static constexpr uint64_t REBOOT_MS = 120000;
 
 /* What the other hosts have of the service. */
 struct tally {
@@ -31,7 +35,7 @@ struct tally {
     const char *gap;   /* why the list may lack instances, or nullptr */
 };
 
-enum outcome { GO_AHEAD, CLAIM, YIELD, NO_ANSWER };
+enum outcome { GO_AHEAD, CLAIM, YIELD, AWAIT_RETURN, NO_ANSWER };
 
 /* ---- counting ---- */
 
@@ -203,10 +207,19 @@ static bool count_others(struct drain *d, const json_t *list, struct tally *tall
 
 /* ---- deciding ---- */
 
+/* How much longer the host whose instance has gone may take to return, or 0. */
+static uint64_t time_to_return_ms(const struct drain *d)
+{
+    uint64_t limit_ms = d->wait_ms > REBOOT_MS ? d->wait_ms : REBOOT_MS;
+    return d->state.departed[0] != '\0' && d->state.departed_ms < limit_ms ? limit_ms - d->state.departed_ms : 0;
+}
+
 static enum outcome decide(const struct drain *d, const struct tally *tally)
 {
-    bool is_only_host = tally->instances == 0 && tally->gap == nullptr;
-    if (is_only_host || tally->free >= d->keep) {
+    if (tally->instances == 0 && tally->gap == nullptr) {
+        return time_to_return_ms(d) > 0 ? AWAIT_RETURN : GO_AHEAD;
+    }
+    if (tally->free >= d->keep) {
         return GO_AHEAD;
     }
     return tally->free + tally->yielding >= d->keep ? CLAIM : YIELD;
@@ -238,7 +251,8 @@ static void explain(const struct drain *d, const struct tally *tally, struct tex
 /* One look at the service, with or without our claim. why gets the obstacle, if there is one. */
 static enum outcome look(struct drain *d, bool claims, struct text *why)
 {
-    if (!drain_step(d, claims ? DRAIN_CLAIM : DRAIN_WAIT)) {
+    enum drain_stage stage = claims ? DRAIN_CLAIM : DRAIN_WAIT;
+    if (!drain_step(d, stage)) {
         text_puts(why, d->error);
         return NO_ANSWER;
     }
@@ -248,10 +262,18 @@ static enum outcome look(struct drain *d, bool claims, struct text *why)
 
     struct tally tally = {.out = must(json_object())};
     json_t *list = fetch_list(d);
-    enum outcome outcome = list != nullptr && count_others(d, list, &tally) ? decide(d, &tally) : NO_ANSWER;
+    bool is_counted = list != nullptr && count_others(d, list, &tally);
+    if (is_counted && tally.instances == 0) {
+        is_counted = drain_step(d, stage); /* the last one may have gone since the first step */
+    }
+    enum outcome outcome = is_counted ? decide(d, &tally) : NO_ANSWER;
 
     if (outcome == NO_ANSWER) {
         text_puts(why, d->error);
+    } else if (outcome == AWAIT_RETURN) {
+        text_printf(why,
+                    "the only other instance of %s has just gone, and its host %s may be rebooting. If it is gone for good, use --keep 0.",
+                    d->name, d->state.departed);
     } else if (outcome != GO_AHEAD) {
         explain(d, &tally, why);
     } else if (tally.instances == 0 && claims) {
@@ -282,18 +304,21 @@ bool drain_take_turn(struct drain *d)
 {
     uint64_t began_ms = drain_now_ms();
     struct text why = {};
-    bool has_said = false;
+    bool has_said[2] = {}; /* by whether we wait for a return */
 
     enum outcome outcome = try_turn(d, true, &why);
     while (outcome != GO_AHEAD && drain_now_ms() - began_ms < d->wait_ms) {
-        if (!has_said) {
-            command_fail("waiting up to %g s: %.*s", (double)d->wait_ms / 1000, (int)strcspn(why.data, "\n"), why.data);
-            has_said = true;
+        bool awaits_return = outcome == AWAIT_RETURN;
+        if (!has_said[awaits_return]) {
+            uint64_t limit_ms = awaits_return ? (time_to_return_ms(d) + 999) / 1000 * 1000 : d->wait_ms;
+            command_fail("waiting up to %g s: %.*s", (double)limit_ms / 1000, (int)strcspn(why.data, "\n"), why.data);
+            has_said[awaits_return] = true;
         }
         (void)poll(nullptr, 0, d->is_connected ? RETRY_MS : AFTER_LOSS_MS);
 
         text_clear(&why);
         outcome = try_turn(d, outcome == CLAIM, &why);
+        began_ms = outcome == AWAIT_RETURN ? drain_now_ms() : began_ms; /* after the return, the service there has yet to start */
     }
 
     if (outcome != GO_AHEAD) {
