@@ -151,6 +151,26 @@ static void nothing_overtakes_an_event_of_its_own_sender(void **)
     expect("one events-missed two");
 }
 
+static void arrive_from_life(uint64_t life, const char *name, uint64_t age_ms)
+{
+    struct hearsay_event event = event_of("a", name, age_ms, 1);
+    event.life = life;
+    arrive(10, event);
+}
+
+static void the_lives_of_a_sender_are_sorted_unless_they_are_close(void **)
+{
+    arrive_from_life(7, "v5", 3000);
+    arrive_from_life(3, "v1", 9000);
+    arrive_from_life(5, "v4", 5000);
+    arrive_from_life(3, "v2", 8000);
+    arrive_from_life(9, "v6", 3400);
+    arrive(10, event_of("b", "v3", 7000, 1));
+
+    late_events_release(&late, 1010);
+    expect("v1 v2 v3 v4 v5 v6");
+}
+
 static void an_event_of_the_journal_waits_however_young_it_is(void **)
 {
     struct hearsay_event event = event_of("a", "kept", 0, 1);
@@ -184,6 +204,7 @@ int main()
         TEST(senders_are_merged_in_the_order_of_sending),
         TEST(lamport_times_order_events_that_are_close),
         TEST(nothing_overtakes_an_event_of_its_own_sender),
+        TEST(the_lives_of_a_sender_are_sorted_unless_they_are_close),
         TEST(an_event_of_the_journal_waits_however_young_it_is),
         TEST(a_flood_goes_on_early),
     };

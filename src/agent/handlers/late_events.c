@@ -18,7 +18,7 @@ struct late_event {
     int64_t sent_ms;
 };
 
-/* A queue for each sender keeps that sender's order, whatever the ages say. */
+/* A queue for each sender keeps the order within each of its lives, whatever the ages say. */
 struct late_sender {
     struct late_sender *next;
     struct late_event *oldest, *newest;
@@ -39,6 +39,25 @@ static struct late_sender *sender_of(struct late_events *l, const char *name)
     return *at;
 }
 
+static bool is_of_later_life(const struct late_event *a, const struct late_event *b)
+{
+    return a->event.copy.life != b->event.copy.life && a->sent_ms - b->sent_ms >= AGE_ERROR_MS;
+}
+
+/* Repair brings the lives of a sender in any order if it has restarted without a data directory. */
+static void enqueue(struct late_sender *s, struct late_event *one)
+{
+    struct late_event **place = &s->oldest;
+    struct late_event *from = s->newest != nullptr && is_of_later_life(s->newest, one) ? s->oldest : s->newest;
+    for (struct late_event *e = from; e != nullptr; e = e->next_of_sender) {
+        place = is_of_later_life(e, one) ? place : &e->next_of_sender;
+    }
+
+    one->next_of_sender = *place;
+    *place = one;
+    s->newest = one->next_of_sender == nullptr ? one : s->newest;
+}
+
 static void hold(struct late_events *l, const struct hearsay_event *event, uint64_t now_ms)
 {
     struct late_event *one = must(calloc(1, sizeof *one));
@@ -46,10 +65,9 @@ static void hold(struct late_events *l, const struct hearsay_event *event, uint6
     one->sent_ms = (int64_t)now_ms - (int64_t)(event->age_us / 1000);
     event_journal_keep(l->journal, LATE_READER, event);
 
-    struct late_sender *s = sender_of(l, event->from);
-    *(s->oldest == nullptr ? &s->oldest : &s->newest->next_of_sender) = one;
+    enqueue(sender_of(l, event->from), one);
     *(l->oldest == nullptr ? &l->oldest : &l->newest->next) = one;
-    s->newest = l->newest = one;
+    l->newest = one;
     l->first_ms = l->count++ == 0 ? now_ms : l->first_ms;
 }
 
