@@ -68,7 +68,7 @@ agents="$net.1 $net.2 $net.3"
 within 'the agents of the tutorial meet' have_met
 
 sed -n '/^cat >on-event.sh/,/^END$/p' "$root/doc/events.md" | sh
-for page in operations cluster serf events store services items hubs configuration gossip tuning simulator upgrades; do
+for page in operations cluster serf events deploys store services items hubs configuration gossip tuning simulator upgrades; do
     agents=''
     follow $page
     case $page in
