@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See watcher.h. doc/services.md and doc/store.md show the JSON.
+ * See watcher.h. doc/reference/handlers.md describes the JSON.
  */
 #include "agent/handlers/watcher.h"
 
