@@ -153,7 +153,7 @@ static const struct refusal {
     {"/v1/acl", "/", "ACLs are", "tokens and their rights stand in the agent's configuration (http_tokens)"},
     {MESH_PATHS, "/", "Connect is", "hearsay has no service mesh"},
     {"/v1/catalog/register,/v1/catalog/deregister", "/", "this path is", "use /v1/agent/service/register at the service's agent"},
-    {CONSULS_PATHS, "/", "this path is", "doc/reference/consul-api.md lists those that hearsay serves"},
+    {CONSULS_PATHS, "/", "this path is", "doc/consul.md lists those that hearsay serves"},
     {"filter", "/v1/agent/,/v1/catalog/,/v1/health/", "filter expressions are", "use tag, passing and node-meta"},
     {"hash", "/v1/agent/service/", "waiting for a hash is", "wait at /v1/health/service/NAME"},
     {"node,service,tag", "/v1/event/", "filters of events are", "an event reaches all members"},
@@ -216,8 +216,7 @@ static void refuse_route(struct call *call, const struct route *other)
         call->answer->allow = other->answer == store_erase ? "GET, PUT, DELETE" : other->method;
         call_fail(call, 405, "method %s not allowed", call->request->method);
     } else if (!explain(call, bytes_of_string(call->request->path), false)) {
-        call_fail(call, strcmp(call->request->path, "/") == 0 ? 501 : 404,
-                  "there is no such path; doc/reference/consul-api.md lists those below /v1");
+        call_fail(call, strcmp(call->request->path, "/") == 0 ? 501 : 404, "there is no such path; doc/consul.md lists those below /v1");
     }
 }
 

@@ -74,7 +74,7 @@ def consuls_api_deletes_a_prefix(stage: Stage) -> None:
     for key in "app/a", "app/b/c", "apple":
         agent.run("kv put", key, "x")
 
-    [command] = re.findall(r"^curl -X DELETE .*", (DOC / "store.md").read_text(), re.MULTILINE)
+    [command] = re.findall(r"^curl -X DELETE .*", (DOC / "consul.md").read_text(), re.MULTILINE)
     assert call(["sh", "-c", f"{command} --noproxy '*'"]).stdout.strip() == "true"
     assert re.findall(r"^app\S*", agent.run("kv list"), re.MULTILINE) == ["apple"]
 
