@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Sends files of up to 1 GiB to all members. Set `items_dir` in hearsay_uv_options, and the driver keeps the newest accepted item of each
- * name as the file ITEMS_DIR/NAME. It does all disk work on worker threads. doc/reference/items.md has the guarantees and limits.
+ * name as the file ITEMS_DIR/NAME. It does all disk work on worker threads. doc/items.md has the guarantees and limits.
  *
  * These events set `item` (the id), `name`, `from` and `bytes` (the size):
  *

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Items and large events: what is too large for a packet. doc/reference/items.md has the guarantees and limits."""
+"""Items and large events: what is too large for a packet. doc/items.md has the guarantees and limits."""
 
 from __future__ import annotations
 
