@@ -2,10 +2,12 @@
 # SPDX-License-Identifier: MIT
 #
 # The tables of the configuration page, and of reference/options.md beside it, are those of the program, and each setting stands under exactly
-# one topic: configuration.sh SETTINGS PAGE [--write]. --write puts the tables there, and their keys into the Helm chart.
+# one topic: configuration.sh SETTINGS PAGE [--write]. --write puts the tables there, their flags into the man page, and their keys into the
+# Helm chart.
 set -eu
 settings=$1 configuration=$2 mode=${3:-}
 options=$(dirname "$configuration")/reference/options.md
+man_page=$(dirname "$configuration")/hearsay.1.scd
 kubernetes=$(dirname "$0")/../../packaging/kubernetes
 work=$(mktemp)
 trap 'rm -f "$work"' EXIT
@@ -17,6 +19,16 @@ with_fresh_tables() { # PAGE
         !is_inside { print }
         /^<!-- (keys|numbers) .* -->$/ { is_inside = 1; fflush(); system("set -f; " settings substr($0, 5, length($0) - 8)) }
     ' "$1"
+}
+
+# The man page has the agent's flags between two comments, under the headings of the configuration page.
+with_fresh_flags() {
+    sed '/^; flags/q' "$man_page"
+    awk -v settings="$settings" '
+        sub(/^## /, "") { heading = $0 }
+        /^<!-- keys .* -->$/ { print "\n" heading ":\n"; fflush(); system("set -f; " settings " flags" substr($0, 10, length($0) - 13)) }
+    ' "$configuration"
+    sed -n '/^; end$/,$p' "$man_page"
 }
 
 must_equal_work() { # FILE
@@ -32,6 +44,8 @@ for page in "$configuration" "$options"; do
     with_fresh_tables "$page" >"$work"
     must_equal_work "$page"
 done
+with_fresh_flags >"$work"
+must_equal_work "$man_page"
 "$kubernetes/keys.sh" >"$work"
 must_equal_work "$kubernetes/chart/config-keys.yaml"
 
