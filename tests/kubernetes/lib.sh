@@ -50,10 +50,10 @@ says() {
     said "$pattern"
 }
 
-# Runs the block of doc/kubernetes.md or doc/upgrades.md with this name.
+# Runs the block of doc/kubernetes.md or doc/doctor.md with this name.
 page() {
     keep_logs
-    block=$(sed -n "/^<!-- test: $1 -->/,/^\`\`\`\$/p" doc/kubernetes.md doc/upgrades.md | sed '1,2d; $d')
+    block=$(sed -n "/^<!-- test: $1 -->/,/^\`\`\`\$/p" doc/kubernetes.md doc/doctor.md | sed '1,2d; $d')
     [ -n "$block" ] || { echo "the manual has no block $1" && return 1; }
     (cd $work && timeout 300 sh -ec "$block")
 }

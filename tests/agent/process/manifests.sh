@@ -19,7 +19,8 @@ value() {
 }
 version=$("$HEARSAY" version | grep -oE '[0-9]+\.[0-9]+\.[0-9]+' | head -n 1)
 [ "$(sed -n 's/^appVersion: //p' "$packaging/kubernetes/chart/Chart.yaml")" = "$version" ] || fail "the chart is not for version $version"
-grep -hE '(registry\.example|REGISTRY)/hearsay[^"]' "$packaging"/kubernetes/*.yaml "$packaging/../doc/kubernetes.md" | grep -v "hearsay:$version" &&
+grep -hE '(registry\.example|REGISTRY)/hearsay[^"]' "$packaging"/kubernetes/*.yaml "$packaging/../doc/kubernetes.md" "$packaging/../doc/doctor.md" |
+    grep -v "hearsay:$version" &&
     fail "an image lacks the tag $version"
 [ "$(value app)" = hearsay ] || fail "the selectors and the pods' label differ: $(value app)"
 [ "$(value serviceName)" = hearsay ] || fail "the StatefulSet names another service"
