@@ -233,7 +233,7 @@ bring_older_packages() { # N VERSION
     done
 }
 bring_older_packages 2 0.1.99
-manual 'Roll back' 1
+manual 'Upgrade and roll back' 2
 has_line "$work/over2/root/var/lib/dpkg/status" 'Version: 0\.1\.99' || fail 'the older version is not there'
 all_see 3
 
