@@ -70,7 +70,8 @@ rows=$(sed -n '/^## What it costs/,/^## When to choose it/{/^|/p}' README.md)
 echo "$rows" | grep -vxF -f doc/performance.md && complain 'README.md has these rows of figures, and doc/performance.md has not'
 first_screen=$(sed '/^## /q' README.md)
 pairs=$(echo "$first_screen" | grep -oE '[0-9.]+ m?s \(Serf: [^)]*' | sed 's/^/| /; s/(Serf:/|/; s/$/ |/')
-[ "$(echo "$pairs" | wc -l)" = 2 ] && [ "$(echo "$rows" | grep -cF "$pairs")" = 2 ] || complain "the README's first screen needs two figures of its table: $pairs"
+[ "$(echo "$pairs" | wc -l)" = 2 ] && [ "$(grep -oF "$pairs" doc/performance.md | sort -u | wc -l)" = 2 ] ||
+    complain "the README's first screen needs two figures of doc/performance.md: $pairs"
 # tutorial.sh compares the tutorial's output with that of real agents.
 output=$(echo "$first_screen" | sed -n '/^```console/,/^```$/{/^```/d; /^…$/d; s/^\$ //; p}')
 echo "${output:-no output}" | grep -vxF -f doc/tutorial.md && complain "the README's first screen shows these lines, and doc/tutorial.md does not"
