@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Types every command of doc/gossip.md, tuning.md and the simulator's pages, beside three real agents: pages_test.sh PROGRAM ROOT.
+# Types every command of doc/gossip.md, simulator.md and tuning.md, beside three real agents: pages_test.sh PROGRAM ROOT.
 # Large clusters and long searches are scaled down, unless HEARSAY_LONG is set.
 # shellcheck disable=SC2016 # backticks of Markdown
 program=$(realpath "$1") root=$(realpath "$2")
@@ -13,7 +13,7 @@ mkdir "$work/bin" && ln -s "$program" "$work/bin/hearsay" && cd "$work" || exit 
 export PATH="$work/bin:$PATH" HEARSAY_RPC_ADDR="$net.1:7373" HEARSAY_BUILD="${program%/*}"
 
 # A quoted text may span lines.
-sed "s/127\.0\.0\./$net./g" "$root/doc/gossip.md" "$root/doc/simulator.md" "$root/doc/reference/simulator.md" "$root/doc/tuning.md" | awk -F "'" '
+sed "s/127\.0\.0\./$net./g" "$root/doc/gossip.md" "$root/doc/simulator.md" "$root/doc/tuning.md" | awk -F "'" '
     /^```/ { kind = substr($0, 4); next }
     kind == "sh" { sub(/  +#.*/, ""); quotes += NF - 1; printf "%s%s", $0, quotes % 2 ? " " : "\n" }' >commands
 sed -n '/^## Who uses gossip/,/^## /p' "$root/doc/gossip.md" | grep -oE '`(\./dev demo|hearsay) [^`]*`' | tr -d '`' >>commands
@@ -46,7 +46,7 @@ done <scaled
 shows() { # FILE PATTERN
     grep -q -e "$2" "$1" || fail "$1 lacks: $2"
 }
-sed -n '/^## What the model leaves out/,/^## /p' "$root/doc/reference/simulator.md" >omissions
+sed -n '/^## What the model leaves out/,/^## /p' "$root/doc/simulator.md" >omissions
 shows omissions "^| TCP's slow start |"
 shows spread.svg '</svg>'
 shows all 'all-to-all .* 999000 '
