@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * What members can do beyond memberlist: learned from their own pings and acks (message.h), never announced through others. Who is of
- * unknown ability is asked by a ping of its own before anything else is sent to it. doc/reference/protocol-differences.md has the
+ * unknown ability is asked by a ping of its own before anything else is sent to it. internals/protocol-differences.md has the
  * rules.
  */
 #ifndef HEARSAY_MEMBERSHIP_ABILITIES_H
