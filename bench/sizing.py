@@ -1,7 +1,7 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# Runs the simulator, and writes its figures into doc/tuning.md: the output of the first command, and the rows of each measured table.
+# Runs the simulator, and writes its figures into the rows of each measured table of doc/tuning.md.
 # sizing.py PROGRAM
 import json
 import re
@@ -18,10 +18,8 @@ USES = {"lan": "almost everything (default)", "wan": "links on which every byte 
         "local": "tests on one machine: a TCP exchange gets only 1 s"}
 KEY = "A" * 22 + "=="
 
-
 def hearsay(words: str) -> str:
     return subprocess.check_output([sys.argv[1], *words.split()], text=True)
-
 
 def cluster(flags: str, scenario: dict[str, Any], config: dict[str, Any]) -> Any:
     with tempfile.TemporaryDirectory() as work:
@@ -29,12 +27,10 @@ def cluster(flags: str, scenario: dict[str, Any], config: dict[str, Any]) -> Any
         Path(work, "config.json").write_text(json.dumps(config))
         return json.loads(hearsay(f"sim cluster {flags} --scenario {work}/scenario.json --config-file {work}/config.json --format json"))
 
-
 def sent(report: Any, key: str = "wire_bytes") -> str:
     """By one node, once it has settled."""
     first, last = report["samples"][16], report["samples"][-1]
     return f"{(last[key] - first[key]) / (last['at_s'] - first['at_s']) / report['nodes']:.0f} B/s"
-
 
 def size_row(nodes: int) -> list[str]:
     answers = [json.loads(hearsay(f"sim advise --nodes {nodes} --within 2s --rate {rate} --encrypted --format json")) for rate in RATES]
@@ -42,11 +38,9 @@ def size_row(nodes: int) -> list[str]:
     traffic = [f"{way['total_bytes_per_s'] / 1000:.1f} kB/s" + " †" * way["scaled"] for way in defaults]
     return [f"{nodes:,}", *traffic]
 
-
 def with_idle_row(page: str, setup: str, **config: Any) -> str:
     report = cluster("--warm --nodes 100 --duration 136", {"faults": []}, config)
     return replace(page, rf"\n\| {setup} \| 100 \| the simulator \| (.*) \|", f"{sent(report)} | {sent(report, 'bytes')}")
-
 
 def profile_row(profile: str, scenario: dict[str, Any]) -> list[str]:
     cells = []
@@ -58,23 +52,19 @@ def profile_row(profile: str, scenario: dict[str, Any]) -> list[str]:
         cells.append(f"{median(times):.1f} s (max {max(times):.1f})")
     return [f"`{profile}`", *cells, sent(reports[0]), USES[profile]]
 
-
 def detection_time(nodes: int, failures: int, config: dict[str, Any]) -> str:
     scenario = {"faults": [{"at": 60, "fault": "switch_off", "nodes": failures}]}
     reports = [cluster(f"--nodes {nodes} --seed {seed}", scenario, config) for seed in range(1, 21)]
     times = [max(death["last_s"] for death in report["deaths"]) for report in reports]
     return f"{mean(times):.1f} s (max {max(times):.1f})"
 
-
 def detection_rows() -> list[list[str]]:
     return [[f"{nodes} nodes", detection_time(nodes, 1, {}), detection_time(nodes, 2, {}) if nodes > 2 else ""]
             for nodes in (2, 3, 5, 10, 20, 100)]
 
-
 def runs_with_verdict(nodes: int, scenario: dict[str, Any], config: dict[str, Any]) -> str:
     reports = [cluster(f"--nodes {nodes} --seed {seed}", scenario, config) for seed in range(1, 11)]
     return f"{sum(report['verdicts'] > 0 for report in reports)} of 10"
-
 
 def faster_rows() -> list[list[str]]:
     faster, sizes = {"probe_interval_ms": 500, "probe_timeout_ms": 250}, (5, 20)
@@ -84,23 +74,18 @@ def faster_rows() -> list[list[str]]:
             ["runs in which an outage of 3 s counts as a failure", *(runs_with_verdict(nodes, cut, faster) for nodes in sizes)],
             ["the same outage with the default settings", *(runs_with_verdict(nodes, cut, {}) for nodes in sizes)]]
 
-
 def find(page: str, pattern: str) -> "re.Match[str]":
     return re.search(pattern, page) or sys.exit(f"sizing: the manual lacks {pattern}")
-
 
 def replace(page: str, pattern: str, text: str) -> str:
     begin, end = find(page, pattern).span(1)
     return page[:begin] + text + page[end:]
 
-
 def with_table(page: str, heading: str, rows: list[list[str]]) -> str:
     return replace(page, rf"\n\| {heading} \|.*\n.*\n((?:\|.*\n)*)", "".join(f"| {' | '.join(row)} |\n" for row in rows))
 
-
 def main() -> None:
     page = PAGE.read_text()
-    page = replace(page, r"```text\n([^`]*)", hearsay(find(page, r"hearsay (sim advise .*)")[1]).split("\n\n")[0] + "\n")
     page = with_table(page, "nodes", [size_row(nodes) for nodes in NODES])
     page = with_idle_row(page, "encryption", encrypt_key=KEY)
     page = with_idle_row(page, "the store", store=True)
@@ -109,6 +94,5 @@ def main() -> None:
 
     scenario = json.loads(find(page, r"echo '([^']*)' >outage.json")[1])
     PAGE.write_text(with_table(page, "profile", [profile_row(profile, scenario) for profile in USES]))
-
 
 main()
