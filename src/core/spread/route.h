@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Decides how each kind of message leaves this node: to its successors on the rings, to random members, or both. internals/README.md
+ * Decides how each kind of message leaves this node: to its successors on the rings, to random members, or both. internals/routing.md
  * shows the table.
  */
 #ifndef HEARSAY_SPREAD_ROUTE_H
