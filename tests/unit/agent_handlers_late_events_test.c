@@ -16,6 +16,7 @@ static struct late_events late;
 static struct text told;
 static uint64_t last_age_ms;
 static uint64_t recovery_end_ms;
+static bool has_just_resumed;
 
 static void deliver(void *, const struct hearsay_event *event)
 {
@@ -28,9 +29,16 @@ static uint64_t recovered_at(void *)
     return recovery_end_ms;
 }
 
+static bool was_frozen(void *)
+{
+    return has_just_resumed;
+}
+
 static int set_up(void **)
 {
-    late = (struct late_events){.period_ms = 3000, .quiet_ms = 1000, .self = "self", .deliver = deliver, .recovered_at = recovered_at};
+    late = (struct late_events){
+        .period_ms = 3000, .quiet_ms = 1000, .self = "self", .deliver = deliver, .recovered_at = recovered_at, .was_frozen = was_frozen};
+    has_just_resumed = false;
     recovery_end_ms = 0;
     return 0;
 }
@@ -132,6 +140,25 @@ static void senders_are_merged_in_the_order_of_sending(void **)
     expect("v1 v2 v3 v4 v5");
 }
 
+/* v1 has lain in the socket, and seems fresh. Repair brings the next three with their true ages: a has restarted before v2, and the
+ * Lamport time of c lags. */
+static void events_from_the_socket_of_a_frozen_process_are_not_the_newest(void **)
+{
+    has_just_resumed = true;
+    recovery_end_ms = 1010;
+    struct hearsay_event v2 = event_of("a", "v2", 7000, 51);
+    v2.life = 5;
+
+    arrive(10, event_of("a", "v1", 1, 50));
+    arrive(20, event_of("b", "v3", 5000, 53));
+    arrive(20, v2);
+    arrive(20, event_of("c", "v4", 3000, 52));
+    arrive(30, event_of("b", "v5", 1, 54));
+
+    late_events_release(&late, 2010);
+    expect("v1 v2 v3 v4 v5");
+}
+
 static void lamport_times_order_events_that_are_close(void **)
 {
     arrive(10, event_of("a", "v2", 7100, 2));
@@ -202,6 +229,7 @@ int main()
         TEST(without_a_period_only_the_order_makes_an_event_wait),
         TEST(only_late_events_prolong_the_wait_and_only_up_to_the_period),
         TEST(senders_are_merged_in_the_order_of_sending),
+        TEST(events_from_the_socket_of_a_frozen_process_are_not_the_newest),
         TEST(lamport_times_order_events_that_are_close),
         TEST(nothing_overtakes_an_event_of_its_own_sender),
         TEST(the_lives_of_a_sender_are_sorted_unless_they_are_close),

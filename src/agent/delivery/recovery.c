@@ -21,7 +21,9 @@ static void look(struct recovery *r)
     uint64_t now = uv_now(r->agent->loop);
     bool has_heard = counters->packets_in != r->packets;
 
-    if ((has_heard && was_silent(r, now)) || counters->pauses != r->pauses) {
+    if (counters->pauses != r->pauses) {
+        r->ends_at = r->thaw_ends_at = now + RECOVERY_MS;
+    } else if (has_heard && was_silent(r, now)) {
         r->ends_at = now + RECOVERY_MS;
     }
 
@@ -76,4 +78,14 @@ uint64_t recovery_end_ms(struct recovery *r)
 
     look(r);
     return now < r->ends_at ? r->ends_at : r->score > 0 ? now : 0;
+}
+
+bool recovery_was_frozen(struct recovery *r)
+{
+    if (r->agent == nullptr) {
+        return false;
+    }
+
+    look(r);
+    return uv_now(r->agent->loop) < r->thaw_ends_at;
 }

@@ -17,6 +17,7 @@ struct recovery {
     uint64_t packets, probes, pauses; /* the node's counters at the last look */
     uint64_t heard_at, probed_at;     /* the last packet, and the first probe since then or 0 */
     uint64_t ends_at;                 /* the second after a silence or a pause */
+    uint64_t thaw_ends_at;            /* the second after a pause */
     uint64_t score, score_read_at;
 };
 
@@ -25,5 +26,7 @@ void recovery_open(struct recovery *r, const struct agent *agent);
 void recovery_close(struct recovery *r);
 /* Until when, as far as the node knows now; 0 = it is healthy. */
 [[nodiscard]] uint64_t recovery_end_ms(struct recovery *r);
+/* Has a pause of the process ended within the last second? */
+[[nodiscard]] bool recovery_was_frozen(struct recovery *r);
 
 #endif

@@ -16,6 +16,7 @@ struct late_event {
     struct late_event *next, *next_of_sender;
     struct event_copy event;
     int64_t sent_ms;
+    bool may_be_older; /* it seemed fresh, but may have lain in the socket while the process was frozen */
 };
 
 /* A queue for each sender keeps the order within each of its lives, whatever the ages say. */
@@ -23,6 +24,15 @@ struct late_sender {
     struct late_sender *next;
     struct late_event *oldest, *newest;
 };
+
+/* Lamport times decide between events whose ages cannot. They cannot decide between all, because that of a sender which was cut off lags
+ * behind. A gap has none. */
+static bool precedes(const struct late_event *a, const struct late_event *b)
+{
+    uint64_t a_ltime = a->event.copy.ltime, b_ltime = b->event.copy.ltime;
+    bool is_unclear = llabs(a->sent_ms - b->sent_ms) < AGE_ERROR_MS || a->may_be_older || b->may_be_older;
+    return is_unclear && a_ltime != b_ltime && a_ltime != 0 && b_ltime != 0 ? a_ltime < b_ltime : a->sent_ms < b->sent_ms;
+}
 
 /* ---- holding ---- */
 
@@ -41,7 +51,7 @@ static struct late_sender *sender_of(struct late_events *l, const char *name)
 
 static bool is_of_later_life(const struct late_event *a, const struct late_event *b)
 {
-    return a->event.copy.life != b->event.copy.life && a->sent_ms - b->sent_ms >= AGE_ERROR_MS;
+    return a->event.copy.life != b->event.copy.life && a->sent_ms - b->sent_ms >= AGE_ERROR_MS && precedes(b, a);
 }
 
 /* Repair brings the lives of a sender in any order if it has restarted without a data directory. */
@@ -63,6 +73,7 @@ static void hold(struct late_events *l, const struct hearsay_event *event, uint6
     struct late_event *one = must(calloc(1, sizeof *one));
     (void)must((void *)event_copy_make(&one->event, event));
     one->sent_ms = (int64_t)now_ms - (int64_t)(event->age_us / 1000);
+    one->may_be_older = event->age_us < LATE_US && l->was_frozen(l->context);
     event_journal_keep(l->journal, LATE_READER, event);
 
     enqueue(sender_of(l, event->from), one);
@@ -117,15 +128,6 @@ uint64_t late_events_due_ms(const struct late_events *l)
 }
 
 /* ---- releasing ---- */
-
-/* Lamport times decide between events that are too close for their ages. They cannot decide between all, because that of a sender which
- * was cut off lags behind. A gap has none. */
-static bool precedes(const struct late_event *a, const struct late_event *b)
-{
-    uint64_t a_ltime = a->event.copy.ltime, b_ltime = b->event.copy.ltime;
-    bool is_close = llabs(a->sent_ms - b->sent_ms) < AGE_ERROR_MS;
-    return is_close && a_ltime != b_ltime && a_ltime != 0 && b_ltime != 0 ? a_ltime < b_ltime : a->sent_ms < b->sent_ms;
-}
 
 /* Takes the next event from the queues of the senders. */
 static struct late_event *take_earliest(struct late_events *l)

@@ -19,6 +19,7 @@ struct late_events {
     /* 0, unless this node may just have lost packets. Even a fresh event can then be ahead of earlier writes and events, and the quiet
      * time counts only from the returned time, which is now or later. */
     uint64_t (*recovered_at)(void *context);
+    bool (*was_frozen)(void *context); /* has the process only just resumed? */
     void *context;
     struct event_journal *journal; /* may be nullptr */
 
