@@ -331,6 +331,20 @@ STORY(a_window_goes_away_and_begins_anew)
     stop_counting(c);
 }
 
+STORY(a_share_that_keeps_changing_outlives_its_entry)
+{
+    start_counting(c, false);
+    for (int64_t count = 1; count <= 50; count++) {
+        expect(c, add(0, "busy", 1, 700) == HEARSAY_OK, "it adds");
+        pass(c, ms(200), false);
+        expect(c, total_at(c, 0, TOTAL_COUNTER, "busy").total == count, "all %" PRId64 " counts are there", count);
+    }
+
+    pass(c, seconds(3), false);
+    expect(c, total_at(c, 0, TOTAL_COUNTER, "busy").shares == 0 && total_at(c, 1, TOTAL_COUNTER, "busy").shares == 0, "then it expires");
+    stop_counting(c);
+}
+
 STORY(a_full_disk_refuses_changes_and_loses_none)
 {
     start_counting(c, true);

@@ -313,12 +313,20 @@ static void follow_all(struct totals *t)
     t->must_sweep = t->shares.is_due = true;
 }
 
-static void follow_key(struct totals *t, enum total_kind kind, struct hearsay_bytes key)
+static void follow_key(struct totals *t, enum total_kind kind, const struct hearsay_entry *entry)
 {
     struct hearsay_bytes name, owner;
-    if (split_key(key, kind, &name, &owner) && bytes_equal(owner, bytes_of_string(t->owners[kind]))) {
-        follow_entry(t, kind, name);
+    if (!split_key(entry->key, kind, &name, &owner) || !bytes_equal(owner, bytes_of_string(t->owners[kind]))) {
+        return;
     }
+
+    /* A time to live counts from the last change. So a share that waits for its next write loses nothing when its entry expires. */
+    bool has_expired = entry->is_tombstone && entry->expires_hlc != 0;
+    struct share *share = has_expired ? find_share(t, kind, name) : nullptr;
+    if (share != nullptr && is_changed(t, share)) {
+        share->stored = 0;
+    }
+    follow_entry(t, kind, name);
 }
 
 static void follow_changes(struct totals *t)
@@ -328,8 +336,8 @@ static void follow_changes(struct totals *t)
         if (change == HEARSAY_CHANGE_TOO_OLD) {
             follow_all(t);
         } else {
-            follow_key(t, TOTAL_COUNTER, entry.key);
-            follow_key(t, TOTAL_GAUGE, entry.key);
+            follow_key(t, TOTAL_COUNTER, &entry);
+            follow_key(t, TOTAL_GAUGE, &entry);
         }
     }
 }
