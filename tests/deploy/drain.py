@@ -215,6 +215,33 @@ def stored_drains_open(stage):
     within("only the operator's is left", lambda: reasons(n1) == {"both": "new disk"})
 
 
+def a_new_id_takes_the_kept_place_also_after_a_restart(stage):
+    n1, = start_hosts(stage, 1, "--data-dir", f"{stage.work}/data")
+    n1.run("service maint", "shop", "--reason", "new disk")
+
+    for old, new, how in ("shop", "shop-2", signal.SIGKILL), ("shop-2", "shop-3", signal.SIGTERM):
+        assert drain(n1, "--timeout", "1ms", run=f"{sys.argv[1]} service deregister --rpc-addr {n1.ip} {old}").returncode == 1
+        n1.register({"name": f"other-{old}"})  # which waits for the disk
+        n1.stop(how)
+        n1.start()
+
+        rollback = Gated(n1).await_command()
+        n1.register({"name": "shop", "id": new, "port": 80})
+        rollback.finish()
+        within("only the new id is left, and it is out", lambda: reasons(n1) == {new: "new disk"} and len(catalog(n1)["services"]) == 1)
+
+
+def stored_places_open(stage):
+    shutil.copytree(ROOT / "tests/deploy/samples/vacant", stage.work / "data")
+    n1 = Agent(stage, "n1", 1, "--data-dir", f"{stage.work}/data").start()
+    n1.register({"name": "shop"}, {"name": "cart"})
+
+    for name in "shop", "cart":
+        within(f"{name} has taken its place", lambda: [one["id"] for one in
+               json.loads(n1.run("service list", name, "--format", "json"))["services"]] == [name])
+    assert reasons(n1) == {"shop": "drain"}, "no drain has verified it"
+
+
 def it_needs_the_token_and_finds_it_in_a_handler(stage):
     token = stage.work / "rpc.token"
     token.write_text("a-long-secret-for-this-test")
@@ -252,4 +279,4 @@ play_side_by_side([
     an_operators_maintenance_outlasts_every_drain, a_signal_ends_the_command_and_leaves_it_out, drains_on_one_host_take_turns,
     a_service_that_registers_anew_stays_out_until_it_serves, the_agent_may_restart_in_the_middle,
     a_failed_drain_survives_a_crash_of_the_agent, stored_drains_open, it_needs_the_token_and_finds_it_in_a_handler,
-    another_user_cannot_drain])
+    a_new_id_takes_the_kept_place_also_after_a_restart, stored_places_open, another_user_cannot_drain])

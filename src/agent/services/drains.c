@@ -266,15 +266,31 @@ static struct own *find_sibling(const struct own *own)
 
 bool drains_keep_place(struct own *own)
 {
-    own->is_vacant = own->drained != nullptr && drains_hold_out(own) && find_sibling(own) == nullptr;
-    own->registry->has_had_vacancy |= own->is_vacant;
-    return own->is_vacant;
+    if (own->drained == nullptr || !drains_hold_out(own) || find_sibling(own) != nullptr) {
+        return false;
+    }
+
+    drains_vacate(own);
+    registry_keep_vacancy(own->registry, own);
+    return true;
+}
+
+void drains_vacate(struct own *own)
+{
+    if (own != nullptr && !own->is_configured) {
+        own->is_vacant = own->registry->has_had_vacancy = true;
+    }
 }
 
 void drains_adopt(struct own *own)
 {
     struct own *former = own->registry->has_had_vacancy ? find_sibling(own) : nullptr;
     if (former != nullptr && former->is_vacant) {
+        take_out(own, former->drained);
+        if (former->maintenance != nullptr) {
+            (void)registry_set_reason(own->registry, own->d.id, former->maintenance);
+            registry_keep_maintenance(own->registry, own);
+        }
         registry_keep_removal(own->registry, former->d.id);
         registry_drop(own->registry, former);
     }
