@@ -42,10 +42,10 @@ STORY(a_restart_does_not_wait_for_old_markers)
     write_and_delete(c, &key, seconds(5));
     restart(c, n2);
     join(c, n2, n1);
-    write_and_delete(c, &key, seconds(4));
+    advance(c, seconds(3)); /* without writes, since one that is on its way would make the stores differ for a while */
 
     for (unsigned i = 0; i < 100; i++) {
-        expect(c, is_ready(c, n2), "n2 is ready after 4 s, and stays so");
+        expect(c, is_ready(c, n2), "n2 is ready after 3 s, and stays so");
         write_and_delete(c, &key, ms(100));
     }
 }

@@ -1402,10 +1402,10 @@ STORY(many_tombstones_do_not_wait_for_a_member_that_is_away)
     start_with(c, 3, with_little_room);
     write_until_shown(c, n1, "k", 11, false);
     crash(c, n3);
-    write_until_shown(c, n1, "k", 10, true);
+    write_until_shown(c, n1, "k", 9, true);
     advance(c, seconds(300));
-    expect(c, store_of(c, n1).tombstones == 10, "a quarter of the store waits");
-    write_until_shown(c, n1, "k", 11, true);
+    expect(c, store_of(c, n1).tombstones == 9, "a quarter of the room that the keys leave waits");
+    write_until_shown(c, n1, "k", 10, true);
     advance(c, seconds(60));
     expect(c, store_of(c, n1).tombstones <= 1, "more than a quarter does not");
 }
