@@ -51,8 +51,8 @@ freeze "$h3"
 within "somebody suspects h3" why 0 'suspected by us' h3
 thaw "$h3"
 within "h3 tells of its pause" why 0 '^h3 was frozen, and runs again' h3
-expect 0 'seen by h3 +this node was paused for [0-9]+ ms' h3
-expect 0 'seen by h3 +we were suspected by h[0-9] and refuted that with incarnation [0-9]+' h3
+expect 0 '  h3 says: +this node was paused for [0-9]+ ms' h3
+expect 0 '  h3 says: +we were suspected by h[0-9] and refuted that with incarnation [0-9]+' h3
 # and again: the diagnosis is about the last time
 for number in 1 2 4 5 6; do
     within "h$number takes h3 for well again" is_well $number h3

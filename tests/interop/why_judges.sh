@@ -127,7 +127,7 @@ done
 freeze "$h42"
 sleep 2 # so long is it away
 thaw "$h42"
-within "nobody minded" why 41 ' h42 +this node was paused' h42
+within "nobody minded" why 41 ' h42 says: +this node was paused' h42
 
 ours h51 51 --set suspicion_mult=1000 # nobody is declared failed while this test lasts
 ours h52 52 --retry-join "$net.51" --retry-interval 1s --set suspicion_mult=1000
@@ -143,5 +143,5 @@ freeze "$h52"
 within "h52 is suspected" suspects
 thaw "$h52"
 within "the suspicion was denied" why 51 '^h52 (was frozen, and runs again|is well now. It refuted a suspicion)' h52
-within "the denial is recorded" why 51 'seen by h51 +(refuted the suspicion|answered us before the verdict)' h52
+within "the denial is recorded" why 51 '  h51 says: +(refuted the suspicion|answered us before the verdict)' h52
 exit 0

@@ -138,8 +138,8 @@ static void a_probe_that_fails_in_another_way_is_new_evidence(void **state)
     ADD(2, 100, "note", "probe-failed", .direct = "silent", .stream = "refused");
     tell(UNWRAPPED);
 
-    assert_told(1, "  seen by n1  suspected by us");
-    assert_told(1, "  seen by n2  our probe failed");
+    assert_told(1, "  n1 says:  suspected by us");
+    assert_told(1, "  n2 says:  our probe failed");
     assert_told(1, "no answer over TCP");
     assert_told(1, "TCP refused");
 }

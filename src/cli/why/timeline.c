@@ -272,10 +272,10 @@ static void write_entry(const struct timeline *t, struct entry *e, int name_widt
 {
     struct text text = {0};
     int padding = name_width > 0 ? name_width - columns_width(e->first->observer) : 0;
-    text_printf(&text, TIMELINE_OBSERVER "%s%*s  ", e->first->observer, padding, "");
+    text_printf(&text, "%s" TIMELINE_SAYS "%*s  ", e->first->observer, padding, "");
     say_entry(&text, t, e);
 
-    int indent = TIMELINE_CLOCK_WIDTH + (name_width > 0 ? (int)strlen(TIMELINE_OBSERVER) + name_width : 0) + 2;
+    int indent = TIMELINE_CLOCK_WIDTH + (name_width > 0 ? (int)strlen(TIMELINE_SAYS) + name_width : 0) + 2;
     timeline_clock(&e->lines, e->first->record.at_ms);
     wrap_text(&e->lines, text.data, (struct wrap){.width = width, .column = TIMELINE_CLOCK_WIDTH, .indent = indent});
     text_deinit(&text);

@@ -10,7 +10,7 @@
 #include "common/text.h"
 
 #define TIMELINE_CLOCK_WIDTH 14
-#define TIMELINE_OBSERVER "seen by " /* a bare name would read as the subject of the sentence behind it */
+#define TIMELINE_SAYS " says:" /* follows the observer, whose bare name would read as the subject of the sentence behind it */
 
 /* The time with which an entry begins, and two blanks. */
 void timeline_clock(struct text *out, uint64_t at_ms);

@@ -102,7 +102,7 @@ def top_and_why_tell_of_a_crash(stage: Stage) -> None:
     assert others[0].ip in on_terminal(stage, "top", "--once", "--filter=n2", address)
 
     assert len(re.findall(r"\n\d\d:\d\d:\d\d\.\d{3} .* joined:", on_terminal(stage, "why", "n2", address))) == 1
-    assert re.search(r"\n[\d:.]{12} +\+[\d.]+ s +seen by n1 +member-failed\s+failed:", on_terminal(stage, "why", "--all", "n2", address))
+    assert re.search(r"\n[\d:.]{12} +\+[\d.]+ s +n1 says: +member-failed\s+failed:", on_terminal(stage, "why", "--all", "n2", address))
 
 
 def the_simulators_report_fits(stage: Stage) -> None:
