@@ -13,7 +13,7 @@ from stage import NET, Agent, play, within
 
 COMMANDS = [("POST", "/v1/events/x"), ("POST", "/v1/queries/x"), ("GET", "/v1/queries/x"), ("POST", "/v1/answers/x?id=1-1"),
             ("PUT", "/v1/self/tags/x"), ("DELETE", "/v1/self/tags/x"), ("POST", "/v1/self/services"), ("DELETE", "/v1/self/services/x"),
-            ("PUT", "/v1/self/health/x?state=passing")]
+            ("PUT", "/v1/self/health/x?state=passing"), ("POST", "/v1/counters/x"), ("PUT", "/v1/gauges/x")]
 WORKER = json.dumps({"name": "worker", "port": 80, "checks": [{"ttl": "10m"}]})
 
 
@@ -26,7 +26,7 @@ def content_of(file):
 
 
 def commands_need_the_switch(stage):
-    everything = ["event:x", "query:x", "respond:x", "tag:x", "register", "follow:x"]
+    everything = ["event:x", "query:x", "respond:x", "tag:x", "register", "follow:x", "write:"]
     a = start(stage, http_commands=False, http_token="root", http_tokens=scoped(app=everything))
     for token in "root", "app":
         for method, target in COMMANDS:
@@ -171,6 +171,8 @@ def an_agent_says_what_it_lacks(stage):
     for method, target in [*COMMANDS, ("GET", "/v1/owners/k?service=worker")]:
         if "services" in target or "health" in target or "owners" in target:
             refused(501, "start it with --store", plain, method, target, WORKER)
+        elif "counters" in target or "gauges" in target:
+            refused(501, "start it with --store", plain, method, target, "1")
         elif method != "GET" and "answers" not in target:
             refused(501, "--protocol-personality", plain, method, target)
 

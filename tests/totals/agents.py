@@ -20,7 +20,7 @@ def all_have(path, total, *agents):
 
 
 def workers_lose_no_count_in_a_rolling_restart(stage):
-    agents = [start(stage, number, "--retry-join", f"{NET}.2", http_commands=False) for number in (1, 2, 3)]
+    agents = [start(stage, number, "--retry-join", f"{NET}.2") for number in (1, 2, 3)]
     meet(*agents)
     with ThreadPoolExecutor(12) as pool:
         list(pool.map(lambda agent: call(agent, "POST", HITS), agents * 80))
@@ -106,7 +106,7 @@ def a_full_store_refuses_a_new_name_at_once(stage):
 
 
 def a_read_says_that_the_store_is_incomplete(stage):
-    a = Agent(stage, "a", 1, "--retry-join", f"{NET}.2").start()
+    a = Agent(stage, "a", 1, "--http-commands", "--retry-join", f"{NET}.2").start()
     assert call(a, "POST", HITS)["complete"] is False
     refused(503, "?partial", a, "GET", HITS)
     assert {"total": 1, "complete": False}.items() <= call(a, "GET", HITS + "?partial").items()
