@@ -270,16 +270,9 @@ bool drains_keep_place(struct own *own)
         return false;
     }
 
-    drains_vacate(own);
+    registry_set_vacant(own->registry, own->d.id);
     registry_keep_vacancy(own->registry, own);
     return true;
-}
-
-void drains_vacate(struct own *own)
-{
-    if (own != nullptr && !own->is_configured) {
-        own->is_vacant = own->registry->has_had_vacancy = true;
-    }
 }
 
 void drains_adopt(struct own *own)

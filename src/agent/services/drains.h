@@ -39,8 +39,6 @@ bool drains_hold_out(const struct own *own);
 /* For an instance that deregisters, as many programs do when they stop. If a drain is at work and it is the last one here, it stays in
  * maintenance until another registers, and the result is true. Otherwise other hosts would forget that this one has the service. */
 [[nodiscard]] bool drains_keep_place(struct own *own);
-/* Marks an instance as one that only keeps such a place. It ignores nullptr, and an instance that the configuration defines. */
-void drains_vacate(struct own *own);
 /* A service that registers takes the place that was kept for it, and stays out for the same reasons. While its drain is at work, it is
  * taken out in any case. */
 void drains_adopt(struct own *own);
