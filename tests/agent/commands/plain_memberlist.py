@@ -23,7 +23,7 @@ WORKING = {
     "kv put --copies 2 key value": "", "kv get key": "value", "kv list": "key", "kv status": "entries = 1", "repair b": "member = b",
     "service register --port 80 web": "", "service list": "web", "maint": "", "maint --off": "", "reload": "reloaded",
     "send --no-wait file": "", "items": "kept", "items withdraw --no-wait file": "", "send --no-wait other": "", "doctor": "they agree",
-    "event --large deploy file": "dispatched",
+    "event --large deploy file": "dispatched", "counter add hits 2": "2", "gauge set load 3": "3",
 }
 LACKING = {
     "event deploy": "user events", "query load": "queries", "tags --set a=b": "tags",
