@@ -40,4 +40,8 @@ def failing(stage: Stage, pid: int, calls: str, error: str, *files: Path) -> Ite
     yield trace
 
     tracer.terminate()
-    tracer.wait()
+    try:
+        tracer.wait(2)
+    except subprocess.TimeoutExpired:  # it waits for a process in vfork, whose child it keeps stopped; the kernel then detaches both
+        tracer.kill()
+        tracer.wait()
