@@ -121,6 +121,7 @@ def under_busybox_the_timeout_ends_an_orphan_and_spares_its_daemon(stage: Stage)
               "--event-handler", f"user=flock {work}/lock {deploy}").start()
     a.run("event", "--coalesce=false", "deploy")
     within("the script and its daemon run", lambda: runs(work / "deploy.pid") and runs(work / "daemon.pid"))
+    a.run("members")  # the agent tells its keeper of a script only after it has started it
 
     a.stop(signal.SIGKILL)
     within("the timeout has ended the script", lambda: not runs(work / "deploy.pid"))
