@@ -110,7 +110,10 @@ on 3 systemctl stop hearsay
 warnings 3 >/dev/null
 
 manual 'Three hosts from scratch' 2
-[ -z "$(find "$work"/over?/root/etc/hearsay -type f ! -name '*.json' ! -name generated.sha256 ! -perm 600)" ] || fail 'others can read a secret'
+for n in 1 2 3; do
+    readable=$(on "$n" find /etc/hearsay -type f ! -name '*.json' ! -name generated.sha256 ! -perm 600) || fail "n$n has no settings"
+    [ -z "$readable" ] || fail "others can read a secret on n$n: $readable"
+done
 for n in 1 2 3; do # systemd needs seconds for a restart while other tests run
     echo '{"numbers": {"restart_grace_ms": 30000, "suspicion_mult": 12}}' | on "$n" tee /etc/hearsay/busy.json >/dev/null
 done
@@ -374,7 +377,7 @@ for settings in '{"keyring_file": "/var/lib/hearsay/ring"}' '{"gossip_open": tru
 done
 
 # A key that comes after the installation wins over the one that it has made.
-on 3 sh -c 'dpkg -i /root/hearsay_*.deb' >"$work/out" 2>&1 || fail 'the package cannot be installed again'
+on 3 sh -c 'dpkg -i ~root/hearsay_*.deb' >"$work/out" 2>&1 || fail 'the package cannot be installed again'
 echo "{\"encrypt_key\": \"$key\"}" | on 3 install -m 644 /dev/stdin /etc/hearsay/settings.json
 on 3 systemctl start hearsay || fail 'it does not start with a key in the settings'
 on 3 hearsay keys list | grep -qF "$key" || fail 'the key in the settings is ignored'
