@@ -18,10 +18,9 @@
 
 static uint32_t seed_tickets[NODES_MAX];
 
-static void give_seeds(void *context, struct seat *seat)
+static void give_seeds(void *, struct seat *seat)
 {
     struct host *host = seat->host;
-    (void)context;
     hearsay_set_join_interval(host->node, 30000);
     (void)!hearsay_add_seeds(host->node, host_now(host), HEARSAY_SEEDS_REPEATED, SEEDS, false, false, &seed_tickets[seat->number]);
     if (seat->remembered_count > 0) {
@@ -30,9 +29,8 @@ static void give_seeds(void *context, struct seat *seat)
     host_drain(host);
 }
 
-static void on_event(void *context, struct seat *seat, const struct hearsay_event *event)
+static void on_event(void *, struct seat *seat, const struct hearsay_event *event)
 {
-    (void)context;
     if (event->type != HEARSAY_RESOLVE_SEED) {
         return;
     }

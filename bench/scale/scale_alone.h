@@ -6,8 +6,6 @@
 #ifndef HEARSAY_BENCH_SCALE_ALONE_H
 #define HEARSAY_BENCH_SCALE_ALONE_H
 
-#include <stdbool.h>
-
 void scale_alone(bool is_quick);
 
 #endif

@@ -5,8 +5,6 @@
 #ifndef HEARSAY_BENCH_SCALE_TOOLS_H
 #define HEARSAY_BENCH_SCALE_TOOLS_H
 
-#include <stdbool.h>
-
 void scale_tools(bool is_quick);
 
 #endif

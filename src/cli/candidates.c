@@ -114,9 +114,8 @@ static const struct {
     {&command_service_warn, 1, offer_service_ids},
 };
 
-static void give_up(int signal_number)
+static void give_up(int)
 {
-    (void)signal_number;
     _exit(EXIT_DONE);
 }
 

@@ -5,8 +5,6 @@
 #ifndef HEARSAY_CLI_CANDIDATES_H
 #define HEARSAY_CLI_CANDIDATES_H
 
-#include <stdbool.h>
-
 /* words follow "hearsay", and the last one is unfinished. Prints one name a line. Returns false if no name belongs there. */
 bool candidates_print(int count, char **words);
 

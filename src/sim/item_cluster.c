@@ -91,12 +91,11 @@ static void write_piece(struct item_cluster *c, const struct seat *seat, union i
     CHECK(hearsay_piece_done(host->node, host_now(host), job.ticket, !job.is_wrong, NULL, 0) == HEARSAY_OK);
 }
 
-static void run_job(struct world *world, struct event *event)
+static void run_job(struct world *, struct event *event)
 {
     const struct seat *seat = event->object;
     struct item_cluster *c = seat->cluster->options.context;
     union item_job job = {event->value};
-    (void)world;
     if (!host_is_up(seat->host) || seat->host->life != event->number) {
         return;
     }
@@ -137,12 +136,10 @@ static void on_event(void *context, struct seat *seat, const struct hearsay_even
     done->value = job.value;
 }
 
-static void on_packet(void *context, struct host *from, struct host *to, struct hearsay_bytes bytes)
+static void on_packet(void *context, struct host *from, struct host *, struct hearsay_bytes)
 {
     struct item_cluster *c = ((struct cluster *)context)->options.context;
     uint64_t wait = from->outgoing.sent_until > from->world->now ? from->outgoing.sent_until - from->world->now : 0;
-    (void)to;
-    (void)bytes;
     c->packets++;
     c->packet_wait_us += wait;
     c->packet_wait_max_us = wait > c->packet_wait_max_us ? wait : c->packet_wait_max_us;

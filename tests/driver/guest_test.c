@@ -17,22 +17,18 @@ static char folder[] = "/tmp/hearsay-guest.XXXXXX";
 static uv_sem_t may_end;
 static unsigned jobs_done, writes_done;
 
-static void wait_in_pool(uv_work_t *job)
+static void wait_in_pool(uv_work_t *)
 {
-    (void)job;
     uv_sem_wait(&may_end);
 }
 
-static void count_job(uv_work_t *job, int status)
+static void count_job(uv_work_t *, int)
 {
-    (void)job;
-    (void)status;
     jobs_done++;
 }
 
-static void count_write(struct told *told, const struct hearsay_event *event)
+static void count_write(struct told *, const struct hearsay_event *event)
 {
-    (void)told;
     writes_done += event->type == HEARSAY_PUT_DONE && event->is_ok;
 }
 
@@ -146,11 +142,8 @@ static void a_child_gives_up_the_sockets_and_the_lock(void **state)
     assert_int_equal(status, 0);
 }
 
-static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *place)
+static int remove_entry(const char *path, const struct stat *, int, struct FTW *)
 {
-    (void)status;
-    (void)kind;
-    (void)place;
     return remove(path);
 }
 

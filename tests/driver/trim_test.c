@@ -14,9 +14,8 @@
 static unsigned trims;
 
 /* Takes the place of the C library's. */
-__attribute__((visibility("default"))) int malloc_trim(size_t pad)
+__attribute__((visibility("default"))) int malloc_trim(size_t)
 {
-    (void)pad;
     trims++;
     return 0;
 }

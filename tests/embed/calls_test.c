@@ -69,9 +69,8 @@ static void send_three(uv_timer_t *timer)
     uv_close((uv_handle_t *)timer, NULL);
 }
 
-static void events_wait_until_a_call_has_returned(void **state)
+static void events_wait_until_a_call_has_returned(void **)
 {
-    (void)state;
     uv_loop_t loop;
     uv_timer_t timer;
     struct seen seen = {0};
@@ -103,9 +102,8 @@ static void post_many(void *data)
     }
 }
 
-static void other_threads_post(void **state)
+static void other_threads_post(void **)
 {
-    (void)state;
     uv_loop_t loop;
     uv_thread_t threads[2];
     struct seen seen = {0};
@@ -118,9 +116,8 @@ static void other_threads_post(void **state)
     assert_int_equal(seen.posts, 2 * POSTS);
 }
 
-static void what_is_posted_before_the_end_runs(void **state)
+static void what_is_posted_before_the_end_runs(void **)
 {
-    (void)state;
     uv_loop_t loop;
     struct seen seen = {0};
     start(&loop, &seen, NULL);
@@ -138,18 +135,15 @@ static void call_from_here(void *data)
     (void)!hearsay_uv_leave(seen->uv);
 }
 
-static void call_from_a_thread(struct hearsay_uv *uv, const struct hearsay_event *event, void *user)
+static void call_from_a_thread(struct hearsay_uv *, const struct hearsay_event *, void *user)
 {
-    (void)uv;
-    (void)event;
     uv_thread_t thread;
     uv_thread_create(&thread, call_from_here, user);
     uv_thread_join(&thread);
 }
 
-static void a_debug_build_ends_calls_from_other_threads(void **state)
+static void a_debug_build_ends_calls_from_other_threads(void **)
 {
-    (void)state;
     int status = 0;
     pid_t child = fork();
     if (child == 0) {
@@ -178,9 +172,8 @@ static void keep_a_pointer(struct hearsay_uv *uv, const struct hearsay_event *ev
     assert_true(hearsay_uv_post(uv, look_at_it, seen));
 }
 
-static void a_debug_build_overwrites_what_was_borrowed(void **state)
+static void a_debug_build_overwrites_what_was_borrowed(void **)
 {
-    (void)state;
     uv_loop_t loop;
     struct seen seen = {0};
     start(&loop, &seen, keep_a_pointer);
@@ -212,9 +205,8 @@ static void read_by_name(struct hearsay_uv *uv, const struct hearsay_event *even
     }
 }
 
-static void options_and_events_go_by_name(void **state)
+static void options_and_events_go_by_name(void **)
 {
-    (void)state;
     uv_loop_t loop;
     struct seen seen = {0};
     char error[256] = "";

@@ -33,9 +33,8 @@ static struct hearsay_node *node_of(enum hearsay_personality personality)
     return node;
 }
 
-static void requests_refuse_null_with_a_size(void **state)
+static void requests_refuse_null_with_a_size(void **)
 {
-    (void)state;
     struct hearsay_node *node = node_of(HEARSAY_SERF), *plain = node_of(HEARSAY_MEMBERLIST);
     struct hearsay_bytes key = hearsay_string("k");
     assert_int_equal(hearsay_send_event(node, 2, "e", NULL, 5, false), HEARSAY_ERR_NULL);
@@ -57,9 +56,8 @@ static void requests_refuse_null_with_a_size(void **state)
     hearsay_destroy(plain);
 }
 
-static void inputs_and_views_survive_null_with_a_size(void **state)
+static void inputs_and_views_survive_null_with_a_size(void **)
 {
-    (void)state;
     struct hearsay_node *node = node_of(HEARSAY_SERF);
     struct hearsay_entry entry;
     hearsay_receive_packet(node, 2, &somewhere, NULL, 5);
@@ -87,15 +85,13 @@ static void inputs_and_views_survive_null_with_a_size(void **state)
     hearsay_inspect_destroy(inspection);
 }
 
-static void note_failure(struct hearsay_uv *uv, size_t contacted, const char *error, void *user)
+static void note_failure(struct hearsay_uv *, size_t contacted, const char *error, void *user)
 {
-    (void)uv;
     *(bool *)user = contacted == 0 && error != NULL;
 }
 
-static void the_driver_refuses_it_while_it_records(void **state)
+static void the_driver_refuses_it_while_it_records(void **)
 {
-    (void)state;
     struct hearsay_uv_options options;
     bool has_failed = false;
     hearsay_uv_options(&options);
@@ -109,9 +105,8 @@ static void the_driver_refuses_it_while_it_records(void **state)
     assert_true(has_failed);
 }
 
-static void a_ticket_may_be_null(void **state)
+static void a_ticket_may_be_null(void **)
 {
-    (void)state;
     struct hearsay_node *node = node_of(HEARSAY_SERF);
     assert_int_equal(hearsay_join(node, 2, &(struct hearsay_target){.address = somewhere}, 1, false, NULL), HEARSAY_OK);
     assert_int_equal(hearsay_query(node, 2, &(struct hearsay_question){.name = "q"}, NULL), HEARSAY_OK);
@@ -130,9 +125,8 @@ static void explains(struct hearsay_node *node, hearsay_err err, const char *wor
     }
 }
 
-static void errors_name_option_and_limit(void **state)
+static void errors_name_option_and_limit(void **)
 {
-    (void)state;
     char text[HEARSAY_ERROR_MAX];
     struct hearsay_node *node = node_of(HEARSAY_SERF);
     struct hearsay_bytes large = {much, sizeof much};
@@ -151,9 +145,8 @@ static void errors_name_option_and_limit(void **state)
     assert_string_equal(hearsay_options_set_error("colour", 1, text, 28), "there is no option \"colour\"");
 }
 
-static void small_calls_work(void **state)
+static void small_calls_work(void **)
 {
-    (void)state;
     struct hearsay_node *node = node_of(HEARSAY_SERF);
     struct hearsay_member self;
     struct hearsay_bytes value;

@@ -192,11 +192,8 @@ static void a_journal_that_cannot_be_written_is_a_problem_until_it_can(void **st
     assert_true(exists("events/events.journal"));
 }
 
-static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *place)
+static int remove_entry(const char *path, const struct stat *, int, struct FTW *)
 {
-    (void)status;
-    (void)kind;
-    (void)place;
     return remove(path);
 }
 

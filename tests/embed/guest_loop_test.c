@@ -24,18 +24,15 @@ static void run_when_woken(struct guest_loop *loop)
     (void)guest_loop_run(loop);
 }
 
-static void count_input(uv_poll_t *watcher, int status, int events)
+static void count_input(uv_poll_t *watcher, int, int)
 {
-    (void)status;
-    (void)events;
     ++*(unsigned *)watcher->data;
     uv_close((uv_handle_t *)watcher, NULL);
 }
 
 /* No timer runs here that could hide a missing wake-up. */
-static void a_new_descriptor_is_watched_and_an_empty_loop_is_silent(void **state)
+static void a_new_descriptor_is_watched_and_an_empty_loop_is_silent(void **)
 {
-    (void)state;
     struct guest_loop loop;
     int ends[2];
     assert_true(guest_loop_open(&loop));
@@ -68,9 +65,8 @@ static bool would_wake_by_itself(uv_loop_t *loop)
     return timeout_ms == 0 || timeout_ms == 1 || is_readable(uv_backend_fd(loop), 0);
 }
 
-static void an_idle_node_wakes_only_when_its_own_loop_would(void **state)
+static void an_idle_node_wakes_only_when_its_own_loop_would(void **)
 {
-    (void)state;
     struct guest_loop loop;
     struct hearsay_uv_options options;
     hearsay_uv_options(&options);

@@ -15,9 +15,8 @@
 
 #define KEY "MDEyMzQ1Njc4OWFiY2RlZg==" /* of "0123456789abcdef" */
 
-static void a_key_may_have_white_space_around_it(void **state)
+static void a_key_may_have_white_space_around_it(void **)
 {
-    (void)state;
     const char *texts[] = {KEY, KEY "\n", " " KEY "\r\n\r\n", "\xef\xbb\xbf" KEY "\r\n"};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         struct hearsay_key key;
@@ -27,9 +26,8 @@ static void a_key_may_have_white_space_around_it(void **state)
     }
 }
 
-static void other_texts_leave_no_key(void **state)
+static void other_texts_leave_no_key(void **)
 {
-    (void)state;
     const char *texts[] = {NULL, "", "\n", "secret", "MDEyMzQ1Njc4OWFiY2RlZg", KEY KEY, "\"" KEY "\"", KEY "\n" KEY, KEY "\xff"};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         struct hearsay_key key = {.size = 16, .bytes = {1}};
@@ -38,9 +36,8 @@ static void other_texts_leave_no_key(void **state)
     }
 }
 
-static void random_bytes_come_back_if_they_have_the_size_of_a_key(void **state)
+static void random_bytes_come_back_if_they_have_the_size_of_a_key(void **)
 {
-    (void)state;
     unsigned seed = 1;
     for (size_t round = 0; round < 10000; round++) {
         uint8_t bytes[64];

@@ -8,7 +8,6 @@
 #include <netinet/in.h>
 #include <pthread.h>
 #include <semaphore.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -30,12 +29,8 @@ static void on_thread_end(void *semaphore)
     sem_post(semaphore);
 }
 
-int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints, struct addrinfo **found)
+int getaddrinfo(const char *, const char *, const struct addrinfo *, struct addrinfo **)
 {
-    (void)name;
-    (void)service;
-    (void)hints;
-    (void)found;
     pthread_setspecific(lookup_thread, &has_ended);
     sem_post(&is_asked);
     sem_wait(&may_answer);

@@ -39,9 +39,8 @@ static void expect_tags(const struct hearsay_node *node, const char *expected)
     assert_string_equal(text, expected);
 }
 
-static void a_tag_or_member_without_a_text_is_refused(void **state)
+static void a_tag_or_member_without_a_text_is_refused(void **)
 {
-    (void)state;
     static const struct hearsay_tag bad[][2] = {{{"role", "web"}, {"version", NULL}}, {{"role", "web"}, {NULL, "7"}}};
     hearsay_err err = HEARSAY_OK;
     struct hearsay_node *node = create(bad[0], 1, &err);
@@ -65,9 +64,8 @@ static void a_tag_or_member_without_a_text_is_refused(void **state)
     hearsay_destroy(node);
 }
 
-static void the_last_value_of_a_tag_counts(void **state)
+static void the_last_value_of_a_tag_counts(void **)
 {
-    (void)state;
     static const struct hearsay_tag tags[] = {{"role", "web"}, {"zone", "a"}, {"role", "db"}, {"role", "cache"}};
     struct hearsay_node *node = create(tags, 4, NULL);
     assert_non_null(node);
@@ -105,9 +103,8 @@ static void expect_ignored(enum hearsay_personality protocol, const char *expect
     hearsay_destroy(node);
 }
 
-static void options_of_the_other_protocol_are_reported(void **state)
+static void options_of_the_other_protocol_are_reported(void **)
 {
-    (void)state;
     expect_ignored(HEARSAY_SERF, "meta ");
     expect_ignored(HEARSAY_MEMBERLIST, "tags site_tag ");
 }

@@ -25,9 +25,8 @@ static void touch(void *context, const struct frame_datagram *datagram)
     FUZZ_CHECK(datagram->from.size == datagram->to.size);
 }
 
-static bool touch_frame(void *context, const struct frame_datagram *frame, struct hearsay_bytes label)
+static bool touch_frame(void *, const struct frame_datagram *frame, struct hearsay_bytes label)
 {
-    (void)context;
     FUZZ_CHECK(frame->payload.size >= SEALED_FRAME_HEAD && label.size <= HEARSAY_LABEL_MAX);
     return frame->payload.data[frame->payload.size - 1] == 0;
 }
@@ -35,16 +34,14 @@ static bool touch_frame(void *context, const struct frame_datagram *frame, struc
 static struct flows flows;
 static struct sealed_frames frames = {.show = touch_frame};
 
-static void take_segment(void *context, const struct frame_segment *segment)
+static void take_segment(void *, const struct frame_segment *segment)
 {
-    (void)context;
     (void)sealed_frames_take(&frames, segment);
     flows_take(&flows, segment);
 }
 
-static bool ends_with_zero(void *context, struct hearsay_bytes datagram)
+static bool ends_with_zero(void *, struct hearsay_bytes datagram)
 {
-    (void)context;
     return datagram.data[datagram.size - 1] == 0;
 }
 

@@ -29,9 +29,8 @@ static void keep_link(uint32_t id)
     session.links[session.link_count++ % LINKS].offset = 0;
 }
 
-static void on_output(struct neighbours *n, const struct hearsay_output *output)
+static void on_output(struct neighbours *, const struct hearsay_output *output)
 {
-    (void)n;
     if (output->type == HEARSAY_OPEN_STREAM) {
         keep_link(output->stream);
     } else if (output->type == HEARSAY_NOTIFY) {

@@ -51,10 +51,9 @@ static void check_datagram(struct hearsay_bytes datagram)
     }
 }
 
-static void on_output(struct neighbours *n, const struct hearsay_output *output)
+static void on_output(struct neighbours *, const struct hearsay_output *output)
 {
     const struct hearsay_event *event = &output->event;
-    (void)n;
     if (output->type == HEARSAY_SEND_PACKET) {
         check_datagram(output->bytes);
     } else if (output->type == HEARSAY_NOTIFY && event->type == HEARSAY_USER_EVENT) {
@@ -177,10 +176,9 @@ static void repair(unsigned member)
     buffer_deinit(&out);
 }
 
-static void pass_time(unsigned member)
+static void pass_time(unsigned)
 {
     uint64_t step = one_in(16) ? 200000 : 1000;
-    (void)member;
     neighbours_wait(&world, step * choose(256));
 }
 

@@ -11,9 +11,8 @@
 
 #define NOW_S 1700000100
 
-static void check_name(void *context, const char *name, enum hearsay_status status)
+static void check_name(void *, const char *name, enum hearsay_status status)
 {
-    (void)context;
     FUZZ_CHECK(bytes_are_name(bytes_of_string(name)) && (status == HEARSAY_FAILED || status == HEARSAY_LEFT));
 }
 

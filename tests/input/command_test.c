@@ -88,9 +88,8 @@ static void what_is_meant_is_read(struct rng *rng)
 }
 
 /* A payload that looks like a flag is one, where Serf's commands have it so. */
-static void payloads_may_begin_with_a_dash(struct rng *rng)
+static void payloads_may_begin_with_a_dash(struct rng *)
 {
-    (void)rng;
     HOLDS(read_words(false, 2, (const char *const[]){"deploy", "-x"}) == EXIT_DONE && seen_count == 2, "a payload was refused");
     HOLDS(freopen("/dev/null", "w", stderr) != NULL, "no /dev/null");
     HOLDS(read_words(true, 2, (const char *const[]){"deploy", "-x"}) == EXIT_USAGE, "a misspelt flag became an argument");

@@ -78,9 +78,8 @@ static void print_line(const struct layout *l, const uint8_t *bytes, size_t at, 
     put("\n", 0);
 }
 
-static void on_datagram(void *context, const struct frame_datagram *d)
+static void on_datagram(void *, const struct frame_datagram *d)
 {
-    (void)context;
     HOLDS(seen < count, "%s: too many datagrams:\n%s", used->name, text);
     HOLDS(d->payload.size == sizes[seen] && memcmp(d->payload.data, packets[seen], sizes[seen]) == 0,
           "%s: datagram %zu has %zu bytes instead of %zu:\n%s", used->name, seen, d->payload.size, sizes[seen], text);

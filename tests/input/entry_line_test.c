@@ -51,10 +51,9 @@ static bool fits(size_t key_size, size_t value_size)
     return is_read_back(key, bytes_of(zeros, value_size), "", 0);
 }
 
-static void the_limits_hold(struct rng *rng)
+static void the_limits_hold(struct rng *)
 {
     static bool was_tried; /* once is enough for such long lines */
-    (void)rng;
     if (was_tried) {
         return;
     }

@@ -16,10 +16,9 @@ static char saved[4000];
 static size_t size, given;
 static struct rng *chance;
 
-static ssize_t in_pieces(void *context, void *room, size_t most)
+static ssize_t in_pieces(void *, void *room, size_t most)
 {
     size_t piece = 1 + rng_below(chance, 9), left = size - given;
-    (void)context;
     piece = piece < left ? piece : left;
     piece = piece < most ? piece : most;
     memcpy(room, saved + given, piece);

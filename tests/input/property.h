@@ -8,7 +8,6 @@
 
 #include "core/base/rng.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct property {

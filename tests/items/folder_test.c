@@ -151,10 +151,9 @@ static void items_expire_and_other_files_stay(void **state)
     assert_int_equal(a->events[HEARSAY_ITEM_FAILED], 0);
 }
 
-static void a_start_keeps_the_list_of_seeds(void **state)
+static void a_start_keeps_the_list_of_seeds(void **)
 {
     struct item_files files = {.is_cancelled = false};
-    (void)state;
     HOLDS_IN_SHELL("mkdir -p a/.hearsay && touch a/.hearsay/seeds a/.hearsay/leftover");
 
     assert_int_equal(item_files_open(&files, "a"), 0);

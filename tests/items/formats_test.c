@@ -147,9 +147,8 @@ static void a_majority_outruns_old_clocks_only_if_our_own_agrees(struct rng *rng
     HOLDS(found_ms + 1000 > right_ms && found_ms < right_ms + 1000, "the time is %llu", (unsigned long long)found_ms);
 }
 
-static void retire(void *context, struct item_record *r)
+static void retire(void *, struct item_record *r)
 {
-    (void)context;
     item_record_step(r, STEP_RETIRE);
 }
 

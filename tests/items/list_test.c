@@ -33,9 +33,8 @@ static struct item_record *find(unsigned number)
     return item_list_find(&list, m.id);
 }
 
-static void the_oldest_record_without_files_makes_room(void **state)
+static void the_oldest_record_without_files_makes_room(void **)
 {
-    (void)state;
     for (unsigned number = 1; number <= ITEM_LIST_MAX; number++) {
         enter(number)->stage = STAGE_PAUSED;
     }

@@ -23,9 +23,8 @@ static void gather(uint32_t nodes)
     c = item_cluster_create(nodes, (struct link){.latency_us = 1000, .bytes_per_second = 10 * RATE}, seed);
 }
 
-static int scatter(void **state)
+static int scatter(void **)
 {
-    (void)state;
     item_cluster_destroy(c);
     return 0;
 }
@@ -45,9 +44,8 @@ static void pass(uint64_t us)
     world_run(c->cluster->world, c->cluster->world->now + us);
 }
 
-static void everybody_fetches_each_byte_once_and_helps(void **state)
+static void everybody_fetches_each_byte_once_and_helps(void **)
 {
-    (void)state;
     gather(16);
     assert_true(item_cluster_finish(c, item_cluster_send(c, 0, 8 * MIB + 1, false), 2 * SECOND + SECOND / 2));
     for (uint32_t seat = 1; seat < 16; seat++) {
@@ -58,17 +56,15 @@ static void everybody_fetches_each_byte_once_and_helps(void **state)
     assert_in_range(c->packet_wait_max_us, 0, 100000);
 }
 
-static void a_long_link_is_filled(void **state)
+static void a_long_link_is_filled(void **)
 {
-    (void)state;
     c = item_cluster_create(2, (struct link){.latency_us = 50000, .bytes_per_second = 10 * RATE}, seed);
     assert_true(item_cluster_finish(c, item_cluster_send(c, 0, 16 * MIB, false), 3 * SECOND));
 }
 
-static void liars_and_stallers_only_delay(void **state)
+static void liars_and_stallers_only_delay(void **)
 {
     uint64_t caught = 0;
-    (void)state;
     gather(16);
     for (uint32_t seat = 8; seat < 16; seat++) {
         c->disks[seat].conduct = seat % 2 == 0 ? ITEM_LYING : ITEM_STALLING;
@@ -80,10 +76,9 @@ static void liars_and_stallers_only_delay(void **state)
     assert_true(caught > 0);
 }
 
-static void a_slow_member_holds_nobody_back(void **state)
+static void a_slow_member_holds_nobody_back(void **)
 {
     static const struct link slow = {.latency_us = 1000, .bytes_per_second = RATE / 4};
-    (void)state;
     gather(6);
     host(5)->link = &slow;
     host(5)->link_way = WAY_OUT;
@@ -95,9 +90,8 @@ static void a_slow_member_holds_nobody_back(void **state)
     assert_true(item_cluster_finish(c, item, 60 * SECOND));
 }
 
-static void transfers_continue_after_everybody_was_killed(void **state)
+static void transfers_continue_after_everybody_was_killed(void **)
 {
-    (void)state;
     gather(4);
     uint32_t item = item_cluster_send(c, 0, 16 * MIB, false);
     pass(SECOND);
@@ -112,9 +106,8 @@ static void transfers_continue_after_everybody_was_killed(void **state)
     assert_in_range(item_cluster_bytes_in(c, 1), 16 * MIB, 17 * MIB + MIB / 2);
 }
 
-static void a_full_disk_and_a_long_absence_are_made_up_for(void **state)
+static void a_full_disk_and_a_long_absence_are_made_up_for(void **)
 {
-    (void)state;
     gather(5);
     item_cluster_crash(c, 4);
     c->disks[3].is_full = true;
@@ -133,9 +126,8 @@ static void a_full_disk_and_a_long_absence_are_made_up_for(void **state)
     }
 }
 
-static void invalid_items_stop_and_their_sender_is_asked_last(void **state)
+static void invalid_items_stop_and_their_sender_is_asked_last(void **)
 {
-    (void)state;
     gather(4);
     for (uint32_t seat = 1; seat < 4; seat++) {
         c->disks[seat].judges = true;
@@ -157,10 +149,9 @@ static void invalid_items_stop_and_their_sender_is_asked_last(void **state)
     assert_true(item_cluster_finish(c, own, 10 * SECOND));
 }
 
-static void wrong_calls_return_errors(void **state)
+static void wrong_calls_return_errors(void **)
 {
     static const char id[] = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
-    (void)state;
     gather(2);
     struct hearsay_node *node = host(0)->node;
     assert_int_equal(hearsay_item_add(node, 0, id, 1, NULL, 1, false), HEARSAY_ERR_NULL);

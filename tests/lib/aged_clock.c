@@ -120,9 +120,8 @@ int clock_gettime(clockid_t clock, struct timespec *now)
     return result;
 }
 
-int gettimeofday(struct timeval *out, void *zone)
+int gettimeofday(struct timeval *out, void *)
 {
-    (void)zone;
     struct timespec now;
     int result = clock_gettime(CLOCK_REALTIME, &now);
     *out = (struct timeval){now.tv_sec, now.tv_nsec / 1000};

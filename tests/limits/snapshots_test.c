@@ -17,9 +17,8 @@ static struct arena {
     size_t used;
 } arena, snapshot;
 
-static void *resize_in_arena(void *context, void *old, size_t size)
+static void *resize_in_arena(void *, void *old, size_t size)
 {
-    (void)context;
     size_t needed = HEAD_BYTES + (size + HEAD_BYTES - 1) / HEAD_BYTES * HEAD_BYTES, old_size = 0;
     if (size == 0 || needed > ARENA_BYTES - arena.used) {
         return NULL;
@@ -37,9 +36,8 @@ static void *resize_in_arena(void *context, void *old, size_t size)
 }
 
 /* The world does not roll connections back, so there are none that last. */
-static void with_arena(struct story *c, struct hearsay_options *o, unsigned number)
+static void with_arena(struct story *, struct hearsay_options *o, unsigned number)
 {
-    (void)c;
     o->watch_connections = 0;
     if (number == 1) {
         o->allocator = (struct hearsay_allocator){.resize = resize_in_arena};

@@ -83,17 +83,14 @@ static void join(unsigned node, unsigned seed)
 }
 
 /* A program's own storage may drop a tombstone as soon as it is purged. */
-static void on_boot(void *context, struct seat *seat, bool keeps_disk)
+static void on_boot(void *, struct seat *seat, bool)
 {
-    (void)context;
-    (void)keeps_disk;
     seat->host->is_disk_sound = true;
     seat->host->disk.keep_hlc = 0;
 }
 
-static void on_event(void *context, struct seat *seat, const struct hearsay_event *event)
+static void on_event(void *, struct seat *seat, const struct hearsay_event *event)
 {
-    (void)context;
     reports += event->type == HEARSAY_ENTRY_RETURNED && seat->number != ABSENT;
 }
 

@@ -21,21 +21,18 @@ static void judge(struct host *host, uint64_t id, bool relay)
     host_drain(host);
 }
 
-static void on_accepted(struct world *world, struct event *event)
+static void on_accepted(struct world *, struct event *event)
 {
-    (void)world;
     judge(event->object, event->value, true);
 }
 
-static void on_declined(struct world *world, struct event *event)
+static void on_declined(struct world *, struct event *event)
 {
-    (void)world;
     judge(event->object, event->value, false);
 }
 
-static void on_event(void *context, struct seat *seat, const struct hearsay_event *event)
+static void on_event(void *, struct seat *seat, const struct hearsay_event *event)
 {
-    (void)context;
     if (event->type != HEARSAY_LARGE_EVENT) {
         return;
     }

@@ -18,9 +18,8 @@ static void send_letter(struct host *host, const char *to, const char *letter)
     CHECK(hearsay_send_reliable(host->node, host_now(host), to, letter, 1, NULL) == HEARSAY_OK);
 }
 
-static void on_event(void *context, struct seat *seat, const struct hearsay_event *event)
+static void on_event(void *, struct seat *seat, const struct hearsay_event *event)
 {
-    (void)context;
     CHECK(event->type != HEARSAY_MEMBER_FAILED && (event->type != HEARSAY_MESSAGE_DONE || event->is_ok));
     if (event->type == HEARSAY_DIRECT_MESSAGE && event->payload.data[0] == '?') {
         send_letter(seat->host, cluster_find(seat->cluster, event->from)->host->name, "!");

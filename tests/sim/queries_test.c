@@ -16,9 +16,8 @@ static struct tally {
     bool is_over;
 } tally;
 
-static void on_event(void *context, struct seat *seat, const struct hearsay_event *event)
+static void on_event(void *, struct seat *seat, const struct hearsay_event *event)
 {
-    (void)context;
     if (event->type == HEARSAY_QUERY) {
         tally.heard++;
         CHECK(hearsay_respond(seat->host->node, host_now(seat->host), event->query, "up", 2) == HEARSAY_OK);

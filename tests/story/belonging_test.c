@@ -6,9 +6,8 @@
 
 #include "core/node/node.h"
 
-static void need_a_majority_of_twenty(struct story *c, struct hearsay_options *o, unsigned number)
+static void need_a_majority_of_twenty(struct story *, struct hearsay_options *o, unsigned number)
 {
-    (void)c;
     o->store = number <= 20; /* the others are sidecars */
     o->min_members = 11;
 }
@@ -71,9 +70,8 @@ STORY(an_isolated_node_counts_only_itself)
     expect_enough(c, 3, 3, true);
 }
 
-static void all_but_n4_are_evictable(struct story *c, struct hearsay_options *o, unsigned number)
+static void all_but_n4_are_evictable(struct story *, struct hearsay_options *o, unsigned number)
 {
-    (void)c;
     o->evictable = number != 4;
 }
 

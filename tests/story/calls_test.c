@@ -121,9 +121,8 @@ STORY(a_message_right_after_a_long_pause_is_refused)
     expect_converged_within(c, seconds(30));
 }
 
-static void with_a_key(struct story *c, struct hearsay_options *o, unsigned number)
+static void with_a_key(struct story *c, struct hearsay_options *o, unsigned)
 {
-    (void)number;
     o->cipher = cipher_toy(&story_world(c)->nonces);
     o->keys[o->key_count++] = (struct hearsay_key){.size = 16, .bytes = "sixteen bytes ok"};
 }

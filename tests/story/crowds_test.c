@@ -63,9 +63,8 @@ STORY(members_that_restart_together_are_never_shown_as_leaving)
     }
 }
 
-static void like_serf_but_n1(struct story *c, struct hearsay_options *o, unsigned number)
+static void like_serf_but_n1(struct story *, struct hearsay_options *o, unsigned number)
 {
-    (void)c;
     if (number > 1) {
         hearsay_options_memberlist(o);
         hearsay_options_protocol(o, HEARSAY_SERF);
@@ -141,9 +140,8 @@ STORY(twenty_busy_senders_keep_the_rate_of_the_cluster)
     expect(c, event_bytes / 20 > 10000 && event_bytes / 20 < 25000, "about 20,000 bytes a second, not %u", (unsigned)(event_bytes / 20));
 }
 
-static void with_a_key_and_large_events(struct story *c, struct hearsay_options *o, unsigned number)
+static void with_a_key_and_large_events(struct story *c, struct hearsay_options *o, unsigned)
 {
-    (void)number;
     o->cipher = cipher_toy(&story_world(c)->nonces);
     o->keys[o->key_count++] = (struct hearsay_key){.size = 16, .bytes = "sixteen bytes ok"};
     o->event_bytes_max = HEARSAY_EVENT_HARD_MAX;
@@ -173,9 +171,8 @@ STORY(a_member_joins_after_more_events_than_a_state_holds)
     expect_converged_within(c, seconds(5));
 }
 
-static void n1_after_serf(struct story *c, struct hearsay_options *o, unsigned number)
+static void n1_after_serf(struct story *, struct hearsay_options *o, unsigned number)
 {
-    (void)c;
     o->event_clock = number == 1 ? 50 : 0;
 }
 

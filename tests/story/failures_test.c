@@ -20,10 +20,8 @@ static span failed_for(struct story *c, nodes who, const char *name)
     return host_now(host_of(c, who)) - member.status_since_us;
 }
 
-static void forgets_after_five_minutes(struct story *c, struct hearsay_options *options, unsigned number)
+static void forgets_after_five_minutes(struct story *, struct hearsay_options *options, unsigned)
 {
-    (void)c;
-    (void)number;
     options->reconnect_timeout_ms = 300000;
 }
 
@@ -111,10 +109,8 @@ STORY(a_member_that_was_pruned_does_not_return_at_nodes_that_have_restarted)
     expect_it_stays_gone(c, true);
 }
 
-static void reclaims_names(struct story *c, struct hearsay_options *options, unsigned number)
+static void reclaims_names(struct story *, struct hearsay_options *options, unsigned)
 {
-    (void)c;
-    (void)number;
     options->dead_reclaim_ms = 1000;
 }
 

@@ -55,9 +55,8 @@ static void with_one_disk(struct story *c, struct hearsay_options *o, unsigned n
     o->store_durable = number == 1;
 }
 
-static void with_one_store(struct story *c, struct hearsay_options *o, unsigned number)
+static void with_one_store(struct story *, struct hearsay_options *o, unsigned number)
 {
-    (void)c;
     o->store = number == 1;
 }
 

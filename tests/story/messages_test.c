@@ -119,9 +119,8 @@ static void few_streams(struct story *c, struct hearsay_options *options, unsign
     options->streams_max = 24;
 }
 
-static void third_is_older(struct story *c, struct hearsay_options *options, unsigned number)
+static void third_is_older(struct story *, struct hearsay_options *options, unsigned number)
 {
-    (void)c;
     options->extensions = number != 3;
 }
 

@@ -105,9 +105,8 @@ STORY(endless_false_alarms_do_not_hide_the_failure_of_a_far_member)
     expect_sees(c, from_to(4, 7), n1, DEAD);
 }
 
-static void with_key(struct story *c, struct hearsay_options *options, unsigned number)
+static void with_key(struct story *c, struct hearsay_options *options, unsigned)
 {
-    (void)number;
     options->keys[0] = (struct hearsay_key){.size = 16};
     options->key_count = story_seed(c) % 2;
     options->cipher = cipher_toy(&story_world(c)->nonces);
@@ -290,9 +289,8 @@ STORY(a_member_without_udp_in_one_direction_is_named_and_served)
     expect_heard_within(c, ms(50), everyone, "out");
 }
 
-static void only_n1_has_abilities(struct story *c, struct hearsay_options *options, unsigned number)
+static void only_n1_has_abilities(struct story *, struct hearsay_options *options, unsigned number)
 {
-    (void)c;
     options->announce_abilities = number == 1;
 }
 
@@ -376,7 +374,7 @@ STORY(a_crash_right_after_the_join_is_known_after_the_grace)
 }
 
 /* Each option that bears on detection is at its default or at an extreme. Longer times only make it slower, and are left out. */
-static void with_odd_options(struct story *c, struct hearsay_options *options, unsigned number)
+static void with_odd_options(struct story *c, struct hearsay_options *options, unsigned)
 {
     static const struct {
         const char *name;
@@ -413,7 +411,6 @@ static void with_odd_options(struct story *c, struct hearsay_options *options, u
                {"surveys", {0, 0}},
                {"reconnect_timeout_ms", {0, 1}}};
     struct rng rng;
-    (void)number;
     rng_init(&rng, story_seed(c));
     for (size_t i = 0; i < sizeof odd / sizeof odd[0]; i++) {
         uint64_t choice = rng_below(&rng, 5);
@@ -432,10 +429,8 @@ STORY(no_mix_of_options_switches_detection_off)
     expect_told_within(c, seconds(120), n1, HEARSAY_MEMBER_FAILED, n3);
 }
 
-static void with_short_interval(struct story *c, struct hearsay_options *options, unsigned number)
+static void with_short_interval(struct story *, struct hearsay_options *options, unsigned)
 {
-    (void)c;
-    (void)number;
     options->probe_interval_ms = 500;
 }
 
@@ -448,10 +443,8 @@ STORY(a_timeout_as_long_as_the_interval_is_corrected)
     expect_sees_within(c, seconds(6), except(n3), n3, DEAD);
 }
 
-static void with_slow_healing(struct story *c, struct hearsay_options *options, unsigned number)
+static void with_slow_healing(struct story *, struct hearsay_options *options, unsigned)
 {
-    (void)c;
-    (void)number;
     options->healing_interval_ms = 3600000;
 }
 

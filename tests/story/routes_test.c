@@ -39,10 +39,9 @@ static void tell_key(struct story *c, nodes who, const char *text)
     host_drain(host);
 }
 
-static bool has_key(struct story *c, nodes who, nodes from, const char *text)
+static bool has_key(struct story *c, nodes who, nodes, const char *text)
 {
     struct hearsay_entry entry;
-    (void)from;
     return hearsay_get(host_of(c, who)->node, bytes_of_string(text), &entry);
 }
 
@@ -292,9 +291,8 @@ STORY(without_eager_copies_a_query_still_spreads_within_four_ticks)
     expect_few_late(c, TRIALS * MEMBERS - asked, 6);
 }
 
-static void with_n5_like_serf(struct story *c, struct hearsay_options *options, unsigned number)
+static void with_n5_like_serf(struct story *, struct hearsay_options *options, unsigned number)
 {
-    (void)c;
     if (number == 5) {
         options->eager = options->extensions = options->announce_abilities = options->watch_connections = options->final_probe = 0;
     }

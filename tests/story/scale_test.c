@@ -241,17 +241,15 @@ static void make_one_go(struct hearsay_options *options)
     options->eager = options->extensions = options->announce_abilities = options->watch_connections = options->final_probe = 0;
 }
 
-static void one_is_of_serf(struct story *c, struct hearsay_options *options, unsigned number)
+static void one_is_of_serf(struct story *, struct hearsay_options *options, unsigned number)
 {
-    (void)c;
     if (number == 5) {
         make_one_go(options);
     }
 }
 
-static void most_are_of_serf(struct story *c, struct hearsay_options *options, unsigned number)
+static void most_are_of_serf(struct story *, struct hearsay_options *options, unsigned number)
 {
-    (void)c;
     if (number > 6) {
         make_one_go(options);
     }
@@ -314,15 +312,13 @@ static void give_site(struct hearsay_options *options, const char *site)
 }
 
 /* n1 has a site of its own, and n2 to n5 lack the tag. */
-static void have_uneven_sites(struct story *c, struct hearsay_options *options, unsigned number)
+static void have_uneven_sites(struct story *, struct hearsay_options *options, unsigned number)
 {
-    (void)c;
     give_site(options, number == 1 ? "lone" : number <= 5 ? NULL : number <= 40 ? "large" : "small");
 }
 
-static void have_two_sites(struct story *c, struct hearsay_options *options, unsigned number)
+static void have_two_sites(struct story *, struct hearsay_options *options, unsigned number)
 {
-    (void)c;
     give_site(options, number <= 30 ? "a" : "b");
 }
 
@@ -374,10 +370,9 @@ STORY(sites_of_any_size_get_news_and_are_watched)
     expect_agree_within(c, seconds(13), from_to(2, 40));
 }
 
-static void have_a_small_third_site(struct story *c, struct hearsay_options *options, unsigned number)
+static void have_a_small_third_site(struct story *, struct hearsay_options *options, unsigned number)
 {
     static const char *const sites[] = {"a", "b", "c"};
-    (void)c;
     give_site(options, sites[(number - 1) / 14]);
 }
 

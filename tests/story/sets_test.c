@@ -435,10 +435,8 @@ STORY(tombstones_wait_for_a_replica_that_nobody_remembers)
     expect_equal_within(c, seconds(30));
 }
 
-static void forget_after_two_minutes(struct story *c, struct hearsay_options *options, unsigned number)
+static void forget_after_two_minutes(struct story *, struct hearsay_options *options, unsigned)
 {
-    (void)c;
-    (void)number;
     options->forget_after_ms = 120000;
 }
 

@@ -22,10 +22,8 @@ static void expect_strangers(struct story *c, nodes some, nodes others)
     expect_heard_times(c, others, "deploy", 0);
 }
 
-static void lists_are_exchanged_every_second(struct story *c, struct hearsay_options *options, unsigned number)
+static void lists_are_exchanged_every_second(struct story *, struct hearsay_options *options, unsigned)
 {
-    (void)c;
-    (void)number;
     options->push_pull_interval_ms = 1000;
 }
 

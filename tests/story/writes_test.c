@@ -12,10 +12,8 @@
 
 #define ENTRY_BYTES UINT64_C(130) /* of one of our keys with its value, on the wire */
 
-static void with_store(struct story *c, struct hearsay_options *o, unsigned number)
+static void with_store(struct story *, struct hearsay_options *o, unsigned)
 {
-    (void)c;
-    (void)number;
     o->store = 1;
 }
 
@@ -234,9 +232,8 @@ STORY(a_burst_of_values_that_no_datagram_holds_arrives_at_once)
     expect_entries_within(c, ms(100), everyone, 1000);
 }
 
-static void without_store_on_n2_and_n3(struct story *c, struct hearsay_options *o, unsigned number)
+static void without_store_on_n2_and_n3(struct story *, struct hearsay_options *o, unsigned number)
 {
-    (void)c;
     o->store = number != 2 && number != 3;
 }
 

@@ -12,9 +12,8 @@
 #include "agent/handlers/stop_rules.h"
 #include "agent/process/asker.h"
 
-static void a_greater_obstacle_holds_back_no_less(void **state)
+static void a_greater_obstacle_holds_back_no_less(void **)
 {
-    (void)state;
     for (enum work_kind work = 0; work < WORK_KINDS; work++) {
         assert_false(stop_rules_must_wait(OBSTACLE_NONE, work));
         assert_true(stop_rules_must_wait(OBSTACLE_STOP_OVER, work));
@@ -24,9 +23,8 @@ static void a_greater_obstacle_holds_back_no_less(void **state)
     }
 }
 
-static void nothing_loops_and_nothing_is_lost_unreported(void **state)
+static void nothing_loops_and_nothing_is_lost_unreported(void **)
 {
-    (void)state;
     for (unsigned input = 0; input < ROLES * 4; input++) {
         enum run_role role = input / 4;
         bool is_repeat = input & 1, selects_missed = input & 2;
@@ -56,9 +54,8 @@ static uint64_t duration_ms(enum stop_scripts running, bool can_outlive, uint64_
     return facts.elapsed_ms;
 }
 
-static void a_stop_takes_as_long_as_the_manual_says(void **state)
+static void a_stop_takes_as_long_as_the_manual_says(void **)
 {
-    (void)state;
     assert_int_equal(duration_ms(SCRIPTS_NONE, false, 0), 0);
     assert_int_equal(duration_ms(SCRIPTS_NONE, false, 8000), 8000);
     assert_int_equal(duration_ms(SCRIPTS_ONLY_ASKER, true, 0), 1000);
@@ -81,9 +78,8 @@ static bool stops_hearsay(const char *list)
     return is_stop;
 }
 
-static void commands_of_supervisors_are_recognised(void **state)
+static void commands_of_supervisors_are_recognised(void **)
 {
-    (void)state;
     assert_true(stops_hearsay("sudo,systemctl,try-restart,nginx,hearsay.service"));
     assert_true(stops_hearsay("service,hearsay,stop"));
     assert_true(stops_hearsay("/bin/sh,/etc/init.d/hearsay,restart"));

@@ -23,25 +23,22 @@ static struct hearsay_problems *list;
 static int begun, ended;
 static bool is_memory_out;
 
-static void count_change(void *context, const struct hearsay_problem *problem, bool has_ended)
+static void count_change(void *, const struct hearsay_problem *problem, bool has_ended)
 {
-    (void)context;
     assert_true(problem->text[0] != '\0');
     ++*(has_ended ? &ended : &begun);
 }
 
-static void *resize(void *context, void *old, size_t size)
+static void *resize(void *, void *old, size_t size)
 {
-    (void)context;
     if (size == 0) {
         free(old);
     }
     return size == 0 || is_memory_out ? NULL : realloc(old, size);
 }
 
-static int start(void **state)
+static int start(void **)
 {
-    (void)state;
     begun = ended = 0;
     small_world_open(&world);
     small_world_add(&world, "n1", 1, "", NULL, false);
@@ -49,9 +46,8 @@ static int start(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     hearsay_problems_destroy(list);
     small_world_close(&world);
     return 0;
@@ -74,10 +70,9 @@ static void tell(enum hearsay_event_type type, uint32_t incarnation)
     hearsay_problems_on_event(list, world.now, &event);
 }
 
-static void a_problem_begins_once_and_ends_when_nobody_renews_it(void **state)
+static void a_problem_begins_once_and_ends_when_nobody_renews_it(void **)
 {
     uint64_t since = world.now;
-    (void)state;
     hearsay_problems_report(list, world.now, &broken, NULL, "old", 5000000);
     assert_string_equal(first_after(4)->text, "old");
     hearsay_problems_report(list, world.now, &broken, "", "new", 5000000);
@@ -87,9 +82,8 @@ static void a_problem_begins_once_and_ends_when_nobody_renews_it(void **state)
     assert_true(begun == 1 && ended == 1);
 }
 
-static void returned_keys_are_counted_and_named_with_their_sender(void **state)
+static void returned_keys_are_counted_and_named_with_their_sender(void **)
 {
-    (void)state;
     struct hearsay_event event = {.type = HEARSAY_ENTRY_RETURNED, .from = "n2", .payload = hearsay_string("old\nkey")};
     hearsay_problems_on_event(list, world.now, &event);
     hearsay_problems_on_event(list, world.now, &event);
@@ -99,9 +93,8 @@ static void returned_keys_are_counted_and_named_with_their_sender(void **state)
     assert_non_null(strstr(problem->text, ": 2, the last from n2."));
 }
 
-static void a_flood_of_strangers_is_bounded_and_hides_nothing(void **state)
+static void a_flood_of_strangers_is_bounded_and_hides_nothing(void **)
 {
-    (void)state;
     for (unsigned i = 0; i < 10000; i++) {
         struct hearsay_event event = {.type = HEARSAY_REFUSED,
                                       .errors = ENVELOPE_CIPHER,
@@ -116,10 +109,9 @@ static void a_flood_of_strangers_is_bounded_and_hides_nothing(void **state)
     assert_null(hearsay_problems_next(list, first_after(200)));
 }
 
-static void brief_conditions_that_replace_each_other_show_no_overflow(void **state)
+static void brief_conditions_that_replace_each_other_show_no_overflow(void **)
 {
     static const struct problem_rule rule = {.kind = {"slow", HEARSAY_WARNING, false, ""}, .after_us = 60 * PROBLEM_SECOND};
-    (void)state;
     for (unsigned second = 0; second < 200; second++) {
         list->now += PROBLEM_SECOND;
         for (unsigned i = 0; i < 2 * HEARSAY_PROBLEMS_OF_A_KIND; i++) {
@@ -130,9 +122,8 @@ static void brief_conditions_that_replace_each_other_show_no_overflow(void **sta
     assert_int_equal(begun, 0);
 }
 
-static void a_conflict_counts_only_if_the_first_address_lives_on(void **state)
+static void a_conflict_counts_only_if_the_first_address_lives_on(void **)
 {
-    (void)state;
     tell(HEARSAY_CONFLICT, 1);
     assert_null(first_after(3));
     tell(HEARSAY_MEMBER_FAILED, 1);
@@ -144,9 +135,8 @@ static void a_conflict_counts_only_if_the_first_address_lives_on(void **state)
     assert_string_equal(first_after(10)->kind->id, "name-conflict");
 }
 
-static void a_conflict_ends_when_the_clone_joins_under_another_name(void **state)
+static void a_conflict_ends_when_the_clone_joins_under_another_name(void **)
 {
-    (void)state;
     struct hearsay_event event = {.type = HEARSAY_CONFLICT, .member = {.name = "n2", .status = HEARSAY_ALIVE}};
     event.other_address = world.nodes[0].place;
     event.other_address.bytes[3] = 3;
@@ -173,9 +163,8 @@ static void send_another_label(uint8_t last_octet)
     }
 }
 
-static void one_refusal_beside_a_healthy_member_ends_early_but_a_series_does_not(void **state)
+static void one_refusal_beside_a_healthy_member_ends_early_but_a_series_does_not(void **)
 {
-    (void)state;
     small_world_add(&world, "n2", 2, "", NULL, true);
     assert_null(first_after(5));
     send_another_label(2);
@@ -188,9 +177,8 @@ static void one_refusal_beside_a_healthy_member_ends_early_but_a_series_does_not
     assert_null(first_after(2));
 }
 
-static void refusals_end_early_once_their_host_has_joined(void **state)
+static void refusals_end_early_once_their_host_has_joined(void **)
 {
-    (void)state;
     for (int attempt = 0; attempt < 3; attempt++) {
         send_another_label(2);
         assert_non_null(first_after(31));
@@ -199,9 +187,8 @@ static void refusals_end_early_once_their_host_has_joined(void **state)
     assert_null(first_after(1));
 }
 
-static void a_worn_key_and_a_foreign_cluster_end_with_their_cause(void **state)
+static void a_worn_key_and_a_foreign_cluster_end_with_their_cause(void **)
 {
-    (void)state;
     tell(HEARSAY_KEY_WORN, 1);
     assert_string_equal(hearsay_problems_next(list, NULL)->kind->id, "key-worn");
     assert_null(first_after(1)); /* the node's key has encrypted less, so it is another one */
@@ -211,9 +198,8 @@ static void a_worn_key_and_a_foreign_cluster_end_with_their_cause(void **state)
     assert_null(first_after(0));
 }
 
-static void without_memory_a_problem_is_left_out(void **state)
+static void without_memory_a_problem_is_left_out(void **)
 {
-    (void)state;
     is_memory_out = true;
     hearsay_problems_report(list, world.now, &broken, "", "text", HEARSAY_UNTIL_ENDED);
     is_memory_out = false;
@@ -232,10 +218,9 @@ static void compare_with_original(void *original, struct hearsay_bytes content, 
     ended++;
 }
 
-static void a_document_of_any_length_arrives_whole(void **state)
+static void a_document_of_any_length_arrives_whole(void **)
 {
     struct text original = {0};
-    (void)state;
     documents_offer(&small_world_add(&world, "n2", 2, "", NULL, true)->agent, "log", write_original, &original);
     for (int size = 0; size < 2000; size++) {
         documents_fetch(&world.nodes[0].agent, "n2", "log", compare_with_original, &original);
@@ -272,11 +257,10 @@ static void fetch_large_document(struct agent *agent, struct outcomes *outcomes)
     }
 }
 
-static void open_fetches_share_one_limit_of_size(void **state)
+static void open_fetches_share_one_limit_of_size(void **)
 {
     struct outcomes outcomes = {0};
     struct agent *agent = &world.nodes[0].agent;
-    (void)state;
     small_world_add(&world, "n2", 2, "", NULL, true);
     small_world_add(&world, "n3", 3, "", NULL, true); /* It never answers, so the fetches stay open. */
     for (unsigned i = 0; i < 100; i++) {
@@ -319,11 +303,10 @@ static void show_abilities(const struct small_node *n)
     hearsay_receive_packet(world.nodes[0].node, world.now, &n->place, bytes, w.size);
 }
 
-static void a_member_is_silent_only_if_a_round_has_waited_for_it(void **state)
+static void a_member_is_silent_only_if_a_round_has_waited_for_it(void **)
 {
     const struct small_node *mute = small_world_add(&world, "n2", 2, "", NULL, true);
     static const char *const silent[] = {"\"silent\":[]", "\"silent\":[{\"name\":\"n2\""};
-    (void)state;
     small_world_pass(&world, 1000);
     for (int round = 0; round < 2; round++) { /* n2 shows its abilities between the two */
         survey_want(&world.nodes[0].agent, 0);
@@ -345,9 +328,8 @@ static void assert_diagnosis_has(const char *member, const char *part)
 }
 
 /* n2 shows no abilities and sends no document, as a Serf agent. */
-static void a_member_is_not_well_before_it_has_answered_anything(void **state)
+static void a_member_is_not_well_before_it_has_answered_anything(void **)
 {
-    (void)state;
     small_world_add(&world, "n2", 2, "", NULL, true);
     survey_want(&world.nodes[0].agent, 0);
     assert_diagnosis_has("n2", "n2 counts as alive, but has not answered");
@@ -355,9 +337,8 @@ static void a_member_is_not_well_before_it_has_answered_anything(void **state)
     assert_diagnosis_has("n2", "n2 is well.");
 }
 
-static void the_problems_of_all_members_cannot_steer_a_terminal(void **state)
+static void the_problems_of_all_members_cannot_steer_a_terminal(void **)
 {
-    (void)state;
     small_world_add(&world, "n\x7f\xc2\x9b", 2, "", NULL, true);
     small_world_pass(&world, 1000);
     show_abilities(&world.nodes[1]);
@@ -367,13 +348,12 @@ static void the_problems_of_all_members_cannot_steer_a_terminal(void **state)
     assert_survey_has("\"n\\u007f\\u009b\"");
 }
 
-static void the_timeline_of_another_member_cannot_steer_a_terminal(void **state)
+static void the_timeline_of_another_member_cannot_steer_a_terminal(void **)
 {
     struct agent *agent = &world.nodes[0].agent, *older = &small_world_add(&world, "n2", 2, "", NULL, true)->agent;
     struct timeline timeline;
     uint64_t cursor = 0, lost;
     uv_loop_t loop;
-    (void)state;
     documents_offer(older, TIMELINE_START_DOCUMENT, write_string, "1");
     documents_offer(older, TIMELINE_DOCUMENT, write_string, "{\"time_ms\":1,\"event\":\"\\u007f\\u009b\"}\n");
     uv_loop_init(&loop);
@@ -392,10 +372,9 @@ static void the_timeline_of_another_member_cannot_steer_a_terminal(void **state)
     uv_loop_close(&loop);
 }
 
-static void fields_become_json(void **state)
+static void fields_become_json(void **)
 {
     struct text json = {0};
-    (void)state;
     json_put(&json, FIELDS(field_uint("u", UINT64_MAX), field_int("i", -300), field_double("d", 0.5), field_none(), field_str("s", "\"<"),
                            field_bin("b", bytes_of("hi", 2)), field_map("m", FIELDS(field_bool("t", true))),
                            field_array("a", 2, bytes_of("\xc0\x80", 2))));

@@ -25,9 +25,8 @@ static bool lasts(unsigned count, uint64_t pause_ms)
     return streak_is_lasting(&streak, 5);
 }
 
-static void a_streak_needs_half_a_minute_and_enough_failures(void **state)
+static void a_streak_needs_half_a_minute_and_enough_failures(void **)
 {
-    (void)state;
     assert_true(lasts(31, 1000));
     assert_false(lasts(30, 1000));
     assert_false(lasts(10000, 1));
@@ -36,9 +35,8 @@ static void a_streak_needs_half_a_minute_and_enough_failures(void **state)
     assert_false(lasts(4, 15000));
 }
 
-static void a_burst_counts_once(void **state)
+static void a_burst_counts_once(void **)
 {
-    (void)state;
     struct streak streak = series(20, 1);
     streak_add(&streak, 20000);
     streak_add(&streak, 40000);
@@ -46,9 +44,8 @@ static void a_burst_counts_once(void **state)
     assert_false(streak_is_lasting(&streak, 4));
 }
 
-static void a_long_pause_starts_it_anew(void **state)
+static void a_long_pause_starts_it_anew(void **)
 {
-    (void)state;
     assert_false(lasts(100, 26000));
 
     struct streak streak = series(60, 1000);
@@ -56,9 +53,8 @@ static void a_long_pause_starts_it_anew(void **state)
     assert_false(streak_is_lasting(&streak, 1));
 }
 
-static void slow_clients_get_more_time_to_fail_again(void **state)
+static void slow_clients_get_more_time_to_fail_again(void **)
 {
-    (void)state;
     struct streak quick = series(60, 500), slow = series(5, 10000), slowest = series(5, 20000);
     assert_int_equal(streak_patience_ms(&quick), 10000);
     assert_int_equal(streak_patience_ms(&slow), 20000);

@@ -18,10 +18,9 @@ static struct agent *agent;
 static struct session *session;
 
 /* The second member never answers. */
-static int start(void **state)
+static int start(void **)
 {
     const struct hearsay_key key = {.size = 16};
-    (void)state;
     small_world_open(&world);
     agent = &small_world_add(&world, "n1", 1, "", &key, false)->agent;
     small_world_add(&world, "n2", 2, "", &key, true)->place.port = 1;
@@ -30,9 +29,8 @@ static int start(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     small_world_close(&world);
     return 0;
 }
@@ -72,22 +70,19 @@ static void expect_to_survive_odd_answers(const char *command, const struct fiel
     expect_output(outcome);
 }
 
-static void only_its_end_ends_a_key_command(void **state)
+static void only_its_end_ends_a_key_command(void **)
 {
-    (void)state;
     expect_to_survive_odd_answers("list-keys", NULL, "nodes reported failure");
 }
 
-static void only_its_end_ends_a_fetch(void **state)
+static void only_its_end_ends_a_fetch(void **)
 {
-    (void)state;
     expect_to_survive_odd_answers("documents", FIELDS(field_str("Name", "log")), "it does not answer");
 }
 
 /* The node is freed soon after the notice, and the owners of queries use it. */
-static void an_agent_that_stops_ends_its_queries_at_once(void **state)
+static void an_agent_that_stops_ends_its_queries_at_once(void **)
 {
-    (void)state;
     survey_want(agent, 0);
     send_request("documents", FIELDS(field_str("Name", "log")));
     assert_true(survey_is_asking(agent));
@@ -97,9 +92,8 @@ static void an_agent_that_stops_ends_its_queries_at_once(void **state)
     expect_output("this agent is stopping");
 }
 
-static void a_reader_does_not_wait_for_the_round_of_the_next(void **state)
+static void a_reader_does_not_wait_for_the_round_of_the_next(void **)
 {
-    (void)state;
     send_request("problems", FIELDS(field_bool("Fresh", true)));
     expect_output("\"asking\":true");
     small_world_pass(&world, 10000);
@@ -112,9 +106,8 @@ static void a_reader_does_not_wait_for_the_round_of_the_next(void **state)
     expect_output("\"asking\":true");
 }
 
-static void a_brief_look_tells_only_that_the_round_goes_on(void **state)
+static void a_brief_look_tells_only_that_the_round_goes_on(void **)
 {
-    (void)state;
     send_request("problems", FIELDS(field_bool("Fresh", true), field_bool("Brief", true)));
     expect_output("{\"asking\":true}");
 
@@ -123,11 +116,10 @@ static void a_brief_look_tells_only_that_the_round_goes_on(void **state)
     expect_output("\"incidents\":");
 }
 
-static void a_fetch_asks_for_no_more_pages_once_its_client_has_gone(void **state)
+static void a_fetch_asks_for_no_more_pages_once_its_client_has_gone(void **)
 {
     static const uint8_t one_of_nine[] = {0x93, DOCUMENT_VERSION, 9, 0xa1, 'x'};
     struct hearsay_event page = {.type = HEARSAY_QUERY_RESPONSE, .from = "n2", .payload = {one_of_nine, sizeof one_of_nine}};
-    (void)state;
     send_request("documents", FIELDS(field_str("Name", "log")));
 
     page.ticket = agent->queries->ticket;
@@ -170,15 +162,13 @@ static void expect_room_for_drafts(unsigned count, size_t bytes)
     assert_false(ask_for_first_page(0));
 }
 
-static void drafts_are_limited_in_number(void **state)
+static void drafts_are_limited_in_number(void **)
 {
-    (void)state;
     expect_room_for_drafts(1024, 2000);
 }
 
-static void drafts_are_limited_in_size(void **state)
+static void drafts_are_limited_in_size(void **)
 {
-    (void)state;
     expect_room_for_drafts(16, DOCUMENT_BYTES_MAX);
 }
 

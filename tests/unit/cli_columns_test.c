@@ -25,18 +25,16 @@ static char *table_with(const char *name, int terminal_width)
     return text;
 }
 
-static void cells_are_measured_as_terminals_show_them(void **state)
+static void cells_are_measured_as_terminals_show_them(void **)
 {
-    (void)state;
     assert_string_equal(table_with("東京都", 0), "NAME    AGE\n東京都   5s\n");
     assert_string_equal(table_with("cafe\u0301", 0), "NAME  AGE\ncafe\u0301   5s\n");
     assert_string_equal(table_with("שרת", 80), "NAME  AGE\n\u200eשרת\u200e    5s\n");
     assert_string_equal(table_with("\033\xe2\x80\xae", 80), "NAME  AGE\n?\ufffd     5s\n");
 }
 
-static void only_terminals_get_shortened_cells(void **state)
+static void only_terminals_get_shortened_cells(void **)
 {
-    (void)state;
     assert_string_equal(table_with("frontend-west-17", 12), "NAME     AGE\nfro…-17   5s\n");
     assert_non_null(strstr(table_with("frontend-west-17", 0), "frontend-west-17"));
     for (int width = 8; width < 24; width++) {
@@ -45,9 +43,8 @@ static void only_terminals_get_shortened_cells(void **state)
     }
 }
 
-static void only_terminals_hear_of_an_empty_table(void **state)
+static void only_terminals_hear_of_an_empty_table(void **)
 {
-    (void)state;
     assert_string_equal(table_with(NULL, 80), "No members.\n");
     assert_string_equal(table_with(NULL, 0), "");
 }

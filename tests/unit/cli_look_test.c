@@ -12,9 +12,8 @@
 #include <cmocka.h>
 
 /* A memberlist without a key takes the version of encryption for the type of a message, and decodes the rest as MessagePack. */
-static void an_encrypted_ping_opens_no_map_or_array_for_a_node_without_a_key(void **context)
+static void an_encrypted_ping_opens_no_map_or_array_for_a_node_without_a_key(void **)
 {
-    (void)context;
     struct hearsay_inspect_options options;
     int timeout_ms;
     look_keys = (struct command_keys){.at = {{.size = 16}}, .count = 1};

@@ -16,9 +16,8 @@
 static const uint8_t stream[] = "\n\0\0\0\3one\n\0\0\0\3two\n\0\0\0\5three";
 static const size_t stream_size = sizeof stream - 1;
 
-static bool note_frame(void *seen, const struct frame_datagram *frame, struct hearsay_bytes label)
+static bool note_frame(void *seen, const struct frame_datagram *frame, struct hearsay_bytes)
 {
-    (void)label;
     text_put(seen, frame->payload.data + SEALED_FRAME_HEAD, frame->payload.size - SEALED_FRAME_HEAD);
     text_puts(seen, " ");
     return true;
@@ -38,9 +37,8 @@ static void expect_frames(const char *wanted, size_t segments[][2], size_t count
     text_deinit(&seen);
 }
 
-static void segments_may_end_anywhere(void **state)
+static void segments_may_end_anywhere(void **)
 {
-    (void)state;
     for (size_t first = 0; first <= stream_size; first++) {
         for (size_t second = first; second <= stream_size; second++) {
             expect_frames("one two three ", (size_t[][2]){{0, first}, {first, second}, {second, stream_size}}, 3);
@@ -48,9 +46,8 @@ static void segments_may_end_anywhere(void **state)
     }
 }
 
-static void repeated_and_lost_segments_spoil_no_later_frame(void **state)
+static void repeated_and_lost_segments_spoil_no_later_frame(void **)
 {
-    (void)state;
     expect_frames("one two three ", (size_t[][2]){{0, 10}, {0, 10}, {6, stream_size}}, 3);
     expect_frames("one three ", (size_t[][2]){{0, 10}, {16, stream_size}}, 2);
     expect_frames("two three ", (size_t[][2]){{6, 8}, {8, stream_size}}, 2);

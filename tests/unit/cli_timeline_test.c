@@ -73,9 +73,8 @@ static void fall_silent(unsigned size)
     }
 }
 
-static void each_piece_of_evidence_is_told_once(void **state)
+static void each_piece_of_evidence_is_told_once(void **)
 {
-    (void)state;
     for (unsigned size = 10; size <= 1000; size *= 10) {
         begin("n");
         fall_silent(size);
@@ -91,9 +90,8 @@ static void each_piece_of_evidence_is_told_once(void **state)
     assert_told(1, "so we probe it (also n2, n3, n4 and 995 more, within 3s)");
 }
 
-static void long_names_fit_too(void **state)
+static void long_names_fit_too(void **)
 {
-    (void)state;
     begin("worker.eu-central-1.compute.internal-");
     fall_silent(1000);
     tell(80);
@@ -117,9 +115,8 @@ static void flap(unsigned times)
     tell(UNWRAPPED);
 }
 
-static void each_trouble_has_its_own_entries_and_the_oldest_give_way(void **state)
+static void each_trouble_has_its_own_entries_and_the_oldest_give_way(void **)
 {
-    (void)state;
     flap(3);
     assert_told(3, "suspected");
     assert_told(6, "\n");
@@ -130,9 +127,8 @@ static void each_trouble_has_its_own_entries_and_the_oldest_give_way(void **stat
     assert_told(1, "incarnation 50");
 }
 
-static void a_probe_that_fails_in_another_way_is_new_evidence(void **state)
+static void a_probe_that_fails_in_another_way_is_new_evidence(void **)
 {
-    (void)state;
     begin("n");
     ADD(1, 0, "member-suspect", "probe-failed", SILENCE);
     ADD(2, 100, "note", "probe-failed", .direct = "silent", .stream = "refused");
@@ -144,9 +140,8 @@ static void a_probe_that_fails_in_another_way_is_new_evidence(void **state)
     assert_told(1, "TCP refused");
 }
 
-static void an_observer_suspects_before_its_own_verdict(void **state)
+static void an_observer_suspects_before_its_own_verdict(void **)
 {
-    (void)state;
     begin("n");
     ADD(1, 5000, "member-failed", "refused");
     for (unsigned n = 2; n < 20; n++) {

@@ -50,9 +50,8 @@ static uint64_t count_visits(uint32_t members, enum fact_kind kind, enum hearsay
     return visits;
 }
 
-static void four_times_the_witnesses_cost_about_four_times_as_much(void **state)
+static void four_times_the_witnesses_cost_about_four_times_as_much(void **)
 {
-    (void)state;
     for (enum fact_kind kind = 0; kind < FACT_OTHER; kind++) {
         for (int has_failed = 0; has_failed <= 1; has_failed++) {
             enum hearsay_status status = has_failed ? HEARSAY_FAILED : HEARSAY_ALIVE;

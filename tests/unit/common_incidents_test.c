@@ -21,10 +21,9 @@ static struct evidence *e;
 static struct incidents found;
 static struct text said;
 
-static int begin(void **state)
+static int begin(void **)
 {
     char address[32];
-    (void)state;
     e = evidence_create("n1", NOW_MS);
     for (uint32_t i = 0; i < 5; i++) {
         snprintf(address, sizeof address, "10.0.0.%u:7946", i + 1);
@@ -34,9 +33,8 @@ static int begin(void **state)
     return 0;
 }
 
-static int end(void **state)
+static int end(void **)
 {
-    (void)state;
     incidents_deinit(&found);
     evidence_destroy(e);
     text_deinit(&said);
@@ -89,9 +87,8 @@ static void says(const char *member, const char *piece)
     }
 }
 
-static void a_wrong_key_needs_an_absent_member_at_that_host(void **state)
+static void a_wrong_key_needs_an_absent_member_at_that_host(void **)
 {
-    (void)state;
     reports("n2", "wrong-key", "10.0.0.3");
     reports("n4", "wrong-key", "10.9.9.9");
     assert_string_equal(judge(NULL), "");
@@ -103,17 +100,15 @@ static void a_wrong_key_needs_an_absent_member_at_that_host(void **state)
     assert_int_equal(incidents_explain(&found, "wrong-key", "n4", "10.9.9.9"), -1);
 }
 
-static void the_askers_slow_link_explains_a_missing_answer(void **state)
+static void the_askers_slow_link_explains_a_missing_answer(void **)
 {
-    (void)state;
     evidence_add(e, (struct fact){FACT_LATE, e->asker, evidence_find(e, "n2"), NOW_MS, NOW_MS, 1200, .total = 0});
     e->parties[evidence_find(e, "n3")].reply = REPLY_MISSING;
     says("n3", "The link to n1 is slow");
 }
 
-static void a_missing_member_may_have_another_key(void **state)
+static void a_missing_member_may_have_another_key(void **)
 {
-    (void)state;
     is("n3", HEARSAY_NONE, 0);
     for (uint32_t p = 0; p < 5; p++) {
         evidence_add(e, (struct fact){FACT_STARTED, p, p, NOW_MS - 60000, NOW_MS - 60000, .count = 1});
@@ -124,9 +119,8 @@ static void a_missing_member_may_have_another_key(void **state)
     says("n3", "n3 runs with another key, or a node of another cluster");
 }
 
-static void the_proof_is_about_the_missing_member_in_focus(void **state)
+static void the_proof_is_about_the_missing_member_in_focus(void **)
 {
-    (void)state;
     for (uint32_t p = 0; p < 5; p++) {
         evidence_add(e, (struct fact){FACT_STARTED, p, p, NOW_MS - 60000, NOW_MS - 60000, .count = 1});
     }
@@ -139,9 +133,8 @@ static void the_proof_is_about_the_missing_member_in_focus(void **state)
     says("n3", "list n3 at");
 }
 
-static void silences_need_a_proof_and_a_common_time(void **state)
+static void silences_need_a_proof_and_a_common_time(void **)
 {
-    (void)state;
     is("n4", HEARSAY_FAILED, 600000);
     is("n5", HEARSAY_FAILED, 5000);
     assert_string_equal(judge(NULL), "");
@@ -154,9 +147,8 @@ static void silences_need_a_proof_and_a_common_time(void **state)
     assert_int_equal(incidents_explain(&found, "member-failed", "n1", "..."), 0);
 }
 
-static void an_earlier_trouble_explains_no_later_one(void **state)
+static void an_earlier_trouble_explains_no_later_one(void **)
 {
-    (void)state;
     saw("n1", "eviction", "n3", 90000);
     saw("n1", "goodbye", "n3", 90000);
     is("n3", HEARSAY_LEFT, 90000);
@@ -171,9 +163,8 @@ static void an_earlier_trouble_explains_no_later_one(void **state)
     says("n3", "n3 was removed");
 }
 
-static void bad_paths_blame_their_common_end(void **state)
+static void bad_paths_blame_their_common_end(void **)
 {
-    (void)state;
     reports("n3", "large-packets-lost", "n1");
     says(NULL, "to n1 and n3 drop");
     reports("n2", "large-packets-lost", "n3");
@@ -183,9 +174,8 @@ static void bad_paths_blame_their_common_end(void **state)
     says("n1", "look at the network");
 }
 
-static void a_fault_of_all_hosts_is_not_blamed_on_the_one_that_probes(void **state)
+static void a_fault_of_all_hosts_is_not_blamed_on_the_one_that_probes(void **)
 {
-    (void)state;
     for (size_t i = 1; i < 5; i++) {
         reports("n1", "udp-blocked", names[i]);
     }
@@ -197,9 +187,8 @@ static void a_fault_of_all_hosts_is_not_blamed_on_the_one_that_probes(void **sta
     says(NULL, "n1, n2, n3, n4 and n5 answer over TCP");
 }
 
-static void a_node_that_refuses_all_and_cannot_join_has_the_wrong_key(void **state)
+static void a_node_that_refuses_all_and_cannot_join_has_the_wrong_key(void **)
 {
-    (void)state;
     reports("n1", "wrong-label", "10.9.9.9");
     reports("n1", "wrong-key", "10.0.0.2");
     reports("n1", "wrong-key", "10.0.0.3");
@@ -212,9 +201,8 @@ static void a_node_that_refuses_all_and_cannot_join_has_the_wrong_key(void **sta
     assert_int_equal(incidents_explain(&found, "member-failed", "n1", "n2"), 0);
 }
 
-static void equal_causes_form_one_incident_and_a_member_can_have_two(void **state)
+static void equal_causes_form_one_incident_and_a_member_can_have_two(void **)
 {
-    (void)state;
     reports("n2", "handler-failing", "user:deploy");
     reports("n3", "handler-failing", "user:deploy");
     reports("n3", "disk-full", "");
@@ -233,9 +221,8 @@ static void connect_tests(enum fact_kind outcome, const char *name, uint32_t cou
     evidence_add(e, (struct fact){outcome, e->asker, evidence_find(e, name), NOW_MS, NOW_MS, count, .total = total});
 }
 
-static void a_refusal_names_the_member_only_if_no_stranger_explains_it(void **state)
+static void a_refusal_names_the_member_only_if_no_stranger_explains_it(void **)
 {
-    (void)state;
     is("n3", HEARSAY_FAILED, 20000);
     saw("n5", "started", "n5", 10000);
     reports("n5", "wrong-label", "10.0.0.3");
@@ -255,9 +242,8 @@ static void a_refusal_names_the_member_only_if_no_stranger_explains_it(void **st
     says("n3", "no node of another cluster");
 }
 
-static void a_successor_at_the_same_address_is_no_conflict(void **state)
+static void a_successor_at_the_same_address_is_no_conflict(void **)
 {
-    (void)state;
     uint32_t heir = evidence_party(e, "n6");
     evidence_place(e, heir, "10.0.0.3:7946", bytes_of("", 0));
     is("n6", HEARSAY_ALIVE, 12000);
@@ -271,9 +257,8 @@ static void a_successor_at_the_same_address_is_no_conflict(void **state)
     assert_string_equal(judge(NULL), "n3 and n6 have the same address.");
 }
 
-static void a_connect_test_renews_the_cause_and_keeps_the_history(void **state)
+static void a_connect_test_renews_the_cause_and_keeps_the_history(void **)
 {
-    (void)state;
     is("n3", HEARSAY_FAILED, 600000);
     is("n4", HEARSAY_FAILED, 600000);
     is("n5", HEARSAY_FAILED, 600000);
@@ -289,18 +274,16 @@ static void a_connect_test_renews_the_cause_and_keeps_the_history(void **state)
     assert_null(strstr(judge(NULL), "partition"));
 }
 
-static void a_mute_process_after_a_refusal_is_not_the_frozen_member(void **state)
+static void a_mute_process_after_a_refusal_is_not_the_frozen_member(void **)
 {
-    (void)state;
     is("n3", HEARSAY_FAILED, 600000);
     saw("n1", "refused", "n3", 600000);
     connect_tests(FACT_MUTE, "n3", 2, 2);
     says("n3", "a process has its address");
 }
 
-static void a_loop_that_has_stopped_stays_in_the_proof(void **state)
+static void a_loop_that_has_stopped_stays_in_the_proof(void **)
 {
-    (void)state;
     saw_series("n1", "restarted", "n3", 310000, 300000, 5, 5);
     saw("n1", "refused", "n3", 298000);
     is("n3", HEARSAY_FAILED, 298000);
@@ -308,9 +291,8 @@ static void a_loop_that_has_stopped_stays_in_the_proof(void **state)
     says("n3", "n3 has restarted 5 times within 10 s");
 }
 
-static void a_slow_member_absorbs_what_it_causes_until_it_is_calm(void **state)
+static void a_slow_member_absorbs_what_it_causes_until_it_is_calm(void **)
 {
-    (void)state;
     saw_series("n3", "stalled", "n3", 90000, 30000, 20, 50000);
     reports("n3", "cpu-starved", "");
     says("n3", "n3 was frozen, and runs again");
@@ -325,9 +307,8 @@ static void a_slow_member_absorbs_what_it_causes_until_it_is_calm(void **state)
     assert_int_equal(incidents_explain(&found, "clock-wrong", "n3", ""), -1);
 }
 
-static void a_long_link_that_harms_nothing_is_a_note(void **state)
+static void a_long_link_that_harms_nothing_is_a_note(void **)
 {
-    (void)state;
     connect_tests(FACT_LATE, "n3", 600, 3);
     says(NULL, "The link to n3 is slow");
     assert_int_equal(found.at[0].weight, WEIGHT_NOTE);
@@ -340,9 +321,8 @@ static void a_long_link_that_harms_nothing_is_a_note(void **state)
     assert_int_equal(found.at[0].weight, WEIGHT_WARNING);
 }
 
-static void one_slow_path_has_two_ends_among_serf_agents_too(void **state)
+static void one_slow_path_has_two_ends_among_serf_agents_too(void **)
 {
-    (void)state;
     connect_tests(FACT_LATE, "n2", 900, 0);
     says("n2", "It may be the link of either");
 
@@ -353,9 +333,8 @@ static void one_slow_path_has_two_ends_among_serf_agents_too(void **state)
     says("n3", "their links are the slow ones");
 }
 
-static void a_slow_witness_does_not_take_the_symptoms_of_a_frozen_member(void **state)
+static void a_slow_witness_does_not_take_the_symptoms_of_a_frozen_member(void **)
 {
-    (void)state;
     connect_tests(FACT_LATE, "n3", 900, 0);
     is("n2", HEARSAY_FAILED, 20000);
     connect_tests(FACT_MUTE, "n2", 2, 2);
@@ -365,9 +344,8 @@ static void a_slow_witness_does_not_take_the_symptoms_of_a_frozen_member(void **
     assert_int_equal(found.at[incidents_explain(&found, "member-failed", "n1", "n4")].cause, CAUSE_SLOW_LINK);
 }
 
-static void a_lone_asker_blames_the_other_host_only_as_one_of_two(void **state)
+static void a_lone_asker_blames_the_other_host_only_as_one_of_two(void **)
 {
-    (void)state;
     for (size_t i = 2; i < 5; i++) {
         is(names[i], HEARSAY_LEFT, 900000);
     }
@@ -379,9 +357,8 @@ static void a_lone_asker_blames_the_other_host_only_as_one_of_two(void **state)
     assert_string_equal(judge(NULL), "The host of n1 is cut off from the network.");
 }
 
-static void a_lack_of_descriptors_is_no_firewall(void **state)
+static void a_lack_of_descriptors_is_no_firewall(void **)
 {
-    (void)state;
     reports("n3", "few-descriptors", "");
     assert_string_equal(judge(NULL), "");
     reports("n2", "tcp-blocked", "n3");
@@ -407,9 +384,8 @@ static void a_missing_member_is_a_warning_for_an_hour(void **state)
     }
 }
 
-static void an_early_verdict_names_its_option(void **state)
+static void an_early_verdict_names_its_option(void **)
 {
-    (void)state;
     struct story_record record = {.event = "member-failed", .reason = "host-unreachable", .name = "n2"};
     char sentence[400];
 
@@ -417,9 +393,8 @@ static void an_early_verdict_names_its_option(void **state)
     assert_non_null(strstr(sentence, "its host answered neither pings nor TCP connections, so unreachable_ms ended the suspicion early"));
 }
 
-static void records_of_older_agents_are_evidence(void **state)
+static void records_of_older_agents_are_evidence(void **)
 {
-    (void)state;
     struct recall_record records[] = {{{1000, "member-failed", "process-gone", .name = "n3"}, .observer = "n1"},
                                       {{9000, "member-join", "alive-message", .name = "n3"}, .observer = "n1"},
                                       {{20000, "member-failed", "suspicion-timeout", .name = "n3"}, .observer = "n1"}};
@@ -431,10 +406,9 @@ static void records_of_older_agents_are_evidence(void **state)
     }
 }
 
-static void a_goodbye_from_before_a_restart_is_no_accusation(void **state)
+static void a_goodbye_from_before_a_restart_is_no_accusation(void **)
 {
     char sentence[256];
-    (void)state;
     story_sentence(&(struct story_record){0, "note", "refuted", "n3", .accuser = "n3"}, sentence, sizeof sentence);
     assert_non_null(strstr(sentence, "others listed us as failed or left"));
     story_sentence(&(struct story_record){0, "note", "refuted", "n3", .accuser = "n1"}, sentence, sizeof sentence);

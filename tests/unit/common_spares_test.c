@@ -10,9 +10,8 @@
 
 #include "common/spares.h"
 
-static void spare_blocks_are_zeroed_and_bounded(void **state)
+static void spare_blocks_are_zeroed_and_bounded(void **)
 {
-    (void)state;
     enum { SIZE = 40, COUNT = SPARES_MAX + 10 };
     static const uint8_t zeros[SIZE];
     struct spares spares = {0};

@@ -32,36 +32,32 @@ static struct suspect suspect_at(unsigned cell)
     return s;
 }
 
-static void nobody_dies_without_a_silent_probe_unless_it_has_said_goodbye(void **state)
+static void nobody_dies_without_a_silent_probe_unless_it_has_said_goodbye(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < VERDICTS; cell++) {
         struct suspect s = suspect_at(cell);
         MUST(implies(s.silent_probes == 0, s.is_dead == (s.kind == SUSPICION_LEAVING)));
     }
 }
 
-static void a_node_that_doubts_its_link_blames_nobody_for_silence(void **state)
+static void a_node_that_doubts_its_link_blames_nobody_for_silence(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < VERDICTS; cell++) {
         struct suspect s = suspect_at(cell);
         MUST(implies(s.connectivity == CONNECTIVITY_IN_DOUBT && s.is_only_silent, !s.is_dead));
     }
 }
 
-static void one_silent_probe_is_enough_if_the_link_works_or_the_silence_is_explained(void **state)
+static void one_silent_probe_is_enough_if_the_link_works_or_the_silence_is_explained(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < VERDICTS; cell++) {
         struct suspect s = suspect_at(cell);
         MUST(implies(s.silent_probes > 0 && (s.connectivity == CONNECTIVITY_CONNECTED || !s.is_only_silent), s.is_dead));
     }
 }
 
-static void after_a_cut_a_few_lost_probes_bury_nobody_but_many_do(void **state)
+static void after_a_cut_a_few_lost_probes_bury_nobody_but_many_do(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < VERDICTS; cell++) {
         struct suspect s = suspect_at(cell);
         bool is_healing = s.connectivity == CONNECTIVITY_HEALING && s.is_only_silent;
@@ -91,9 +87,8 @@ static struct link_move link_move_at(unsigned cell)
     return m;
 }
 
-static void answers_end_every_doubt_and_nothing_else_ends_an_isolation(void **state)
+static void answers_end_every_doubt_and_nothing_else_ends_an_isolation(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < LINK_MOVES; cell++) {
         struct link_move m = link_move_at(cell);
         MUST(implies(m.input == OWN_LINK_ON_HEARD, m.to == OWN_LINK_WELL));
@@ -101,9 +96,8 @@ static void answers_end_every_doubt_and_nothing_else_ends_an_isolation(void **st
     }
 }
 
-static void a_node_waits_for_controls_from_its_question_until_they_answer_or_none_is_left(void **state)
+static void a_node_waits_for_controls_from_its_question_until_they_answer_or_none_is_left(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < LINK_MOVES; cell++) {
         struct link_move m = link_move_at(cell);
         bool goes_on = m.input == OWN_LINK_ON_MISSED && own_link_is_asking(m.from);
@@ -111,9 +105,8 @@ static void a_node_waits_for_controls_from_its_question_until_they_answer_or_non
     }
 }
 
-static void a_miss_counts_if_a_round_was_open_and_is_remembered_through_the_next_question(void **state)
+static void a_miss_counts_if_a_round_was_open_and_is_remembered_through_the_next_question(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < LINK_MOVES; cell++) {
         struct link_move m = link_move_at(cell);
         bool misses_now = m.input == OWN_LINK_ON_MISSED && own_link_is_asking(m.from);
@@ -122,9 +115,8 @@ static void a_miss_counts_if_a_round_was_open_and_is_remembered_through_the_next
     }
 }
 
-static void the_second_miss_in_a_row_isolates_a_node_and_nothing_else_does(void **state)
+static void the_second_miss_in_a_row_isolates_a_node_and_nothing_else_does(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < LINK_MOVES; cell++) {
         struct link_move m = link_move_at(cell);
         bool is_second_miss = m.input == OWN_LINK_ON_MISSED && own_link_has_missed(m.from);

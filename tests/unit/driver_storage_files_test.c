@@ -26,18 +26,16 @@
 
 static char folder[64], error[512];
 
-static int make_folder(void **state)
+static int make_folder(void **)
 {
-    (void)state;
     strcpy(folder, "/tmp/agent-files-XXXXXX");
     assert_non_null(mkdtemp(folder));
     return 0;
 }
 
-static int remove_folder(void **state)
+static int remove_folder(void **)
 {
     char command[128];
-    (void)state;
     snprintf(command, sizeof command, "rm -r '%s'", folder);
     return system(command);
 }
@@ -88,9 +86,8 @@ static void expect(struct storage *s, const char *expected)
     text_deinit(&t);
 }
 
-static void what_was_deleted_is_remembered_for_a_while(void **state)
+static void what_was_deleted_is_remembered_for_a_while(void **)
 {
-    (void)state;
     struct storage *s = open_it(folder);
     storage_remember(s, 1);
     storage_begin(s);
@@ -140,9 +137,8 @@ static unsigned tidy(struct storage *s)
 }
 
 /* Once the values are gone, and again when the tombstones are. */
-static void a_file_shrinks_step_by_step(void **state)
+static void a_file_shrinks_step_by_step(void **)
 {
-    (void)state;
     struct storage *s = open_it(folder);
     char key[16];
     off_t sizes[3];
@@ -179,9 +175,8 @@ static int sync_or_not(sqlite3_file *file, int flags)
     return must_fail ? SQLITE_IOERR_FSYNC : usual_methods.xSync(file, flags);
 }
 
-static int open_broken(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int flags, int *out)
+static int open_broken(sqlite3_vfs *, const char *name, sqlite3_file *file, int flags, int *out)
 {
-    (void)vfs;
     int code = usual->xOpen(usual, name, file, flags, out);
     if (code == SQLITE_OK && (flags & SQLITE_OPEN_WAL) != 0) {
         usual_methods = methods = *file->pMethods;
@@ -206,9 +201,8 @@ static void break_disk(void)
     assert_int_equal(add(&broken, 1), SQLITE_OK);
 }
 
-static void a_refused_write_stays_refused_after_a_crash(void **state)
+static void a_refused_write_stays_refused_after_a_crash(void **)
 {
-    (void)state;
     char command[512], copy[96];
     break_disk();
     struct storage *s = open_it(folder);
@@ -254,9 +248,8 @@ static void count_meeting(void *context, const struct hearsay_meeting *meeting)
     *(unsigned *)context += meeting->epoch > 0;
 }
 
-static void what_the_first_release_wrote_opens_completely(void **state)
+static void what_the_first_release_wrote_opens_completely(void **)
 {
-    (void)state;
     char command[256];
     struct tally tally = {0};
     unsigned meetings = 0;
@@ -280,9 +273,8 @@ static void describe_weights(void *context, const struct hearsay_entry *e)
                 weights.is_standby);
 }
 
-static void stored_services_keep_their_weights(void **state)
+static void stored_services_keep_their_weights(void **)
 {
-    (void)state;
     char command[512];
     struct text found = {0};
     snprintf(command, sizeof command, "cp '%s/services-6/store.db' '%s/store.db' && chmod u+w '%s/store.db'", SAMPLES, folder, folder);
@@ -303,9 +295,8 @@ static void load_into_node(void *node, const struct hearsay_entry *entry)
 }
 
 /* 0.3.0 wrote the sample, and then booted in 1970. */
-static void versions_in_the_year_10889_are_mended_once(void **state)
+static void versions_in_the_year_10889_are_mended_once(void **)
 {
-    (void)state;
     char command[256];
     struct hearsay_options options;
     struct hearsay_output output;
@@ -342,9 +333,8 @@ static void versions_in_the_year_10889_are_mended_once(void **state)
 
 #define FRAME (24 + 4096) /* of SQLite's log, after a header of 32 bytes */
 
-static void a_power_failure_at_any_moment_of_the_first_start_does_no_harm(void **state)
+static void a_power_failure_at_any_moment_of_the_first_start_does_no_harm(void **)
 {
-    (void)state;
     char log[128], cut[128], command[1024];
     struct stat facts;
     struct storage *s = open_it(folder);

@@ -29,10 +29,9 @@ static void append_to(const char *name)
     assert_int_equal(fclose(file), 0);
 }
 
-static void only_a_file_that_is_really_gone_is_lost(void **state)
+static void only_a_file_that_is_really_gone_is_lost(void **)
 {
     char folder[] = "/tmp/hearsay-files.XXXXXX";
-    (void)state;
     assert_int_equal(chdir(must(mkdtemp(folder))), 0);
     append_to("store.db");
     append_to("store.db-wal");

@@ -33,9 +33,8 @@ static void send_cell(const struct hub_line *line, enum hub_kind kind, struct he
     hub_lines_say(&hub, line, (struct hub_message){kind, to, line->address, .body = bytes_of(content, sizeof content)});
 }
 
-static int start(void **state)
+static int start(void **)
 {
-    (void)state;
     hub_lines_init(&hub);
     neighbours_start(&hub.world);
     attach(one, device(2));
@@ -43,15 +42,13 @@ static int start(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     return !neighbours_stop(&hub.world);
 }
 
-static void cells_reach_only_members_that_have_dialled_in(void **state)
+static void cells_reach_only_members_that_have_dialled_in(void **)
 {
-    (void)state;
     const struct hearsay_address places[] = {device(4), neighbour_address(4), {.bytes = {0x20, 1, 0xd, 0xb8, 4}, .size = 16, .port = 7946}};
     for (unsigned i = 0; i < 3; i++) {
         for (enum hub_kind kind = HUB_DATAGRAM; kind < HUB_KINDS; kind++) {
@@ -66,9 +63,8 @@ static void cells_reach_only_members_that_have_dialled_in(void **state)
     assert_int_equal(hub.dialled + one->cells + two->cells, 0);
 }
 
-static void a_line_without_the_token_takes_no_route(void **state)
+static void a_line_without_the_token_takes_no_route(void **)
 {
-    (void)state;
     hub_lines_dial(&hub, third, two->address);
     hub_lines_say(&hub, third, (struct hub_message){HUB_ATTACH, .token = two->token});
     send_cell(one, HUB_DATAGRAM, two->address);
@@ -77,9 +73,8 @@ static void a_line_without_the_token_takes_no_route(void **state)
     assert_int_equal(two->cells, 1);
 }
 
-static void a_member_speaks_only_for_itself(void **state)
+static void a_member_speaks_only_for_itself(void **)
 {
-    (void)state;
     hub_lines_say(&hub, one, (struct hub_message){HUB_BEHIND, .from = device(9)});
     send_cell(two, HUB_DATAGRAM, device(9));
     hub_lines_say(&hub, one, (struct hub_message){HUB_DATAGRAM, two->address, .from = device(9)});
@@ -112,9 +107,8 @@ static void flood(enum hub_kind kind)
     }
 }
 
-static void the_queue_for_a_member_that_does_not_read_is_bounded(void **state)
+static void the_queue_for_a_member_that_does_not_read_is_bounded(void **)
 {
-    (void)state;
     flood(HUB_BYTES);
     assert_in_range(two->bytes, 256 << 10, 258 << 10);
     flood(HUB_DATAGRAM);
@@ -127,9 +121,8 @@ static void the_queue_for_a_member_that_does_not_read_is_bounded(void **state)
     assert_int_equal(two->cells, 1);
 }
 
-static void lines_of_unknown_members_are_bounded_and_expire(void **state)
+static void lines_of_unknown_members_are_bounded_and_expire(void **)
 {
-    (void)state;
     unsigned accepted = 2;
     for (unsigned i = 0; i < 1000; i++) {
         attach(third, device(10 + i));
@@ -142,9 +135,8 @@ static void lines_of_unknown_members_are_bounded_and_expire(void **state)
     assert_int_not_equal(third->stream, 0);
 }
 
-static void attachments_are_listed_in_order_and_members_count_once(void **state)
+static void attachments_are_listed_in_order_and_members_count_once(void **)
 {
-    (void)state;
     const struct hearsay_node *node = hub.world.node;
     struct hearsay_address router = neighbour_address(200);
     hub_lines_dial(&hub, third, device(4));
@@ -171,9 +163,8 @@ static void close_line(const struct hub_line *line)
     neighbours_take(&hub.world);
 }
 
-static void a_replaced_line_gives_its_route_back(void **state)
+static void a_replaced_line_gives_its_route_back(void **)
 {
-    (void)state;
     attach(third, two->address);
     hub_lines_say(&hub, two, (struct hub_message){.kind = HUB_BEAT});
     close_line(two);
@@ -183,9 +174,8 @@ static void a_replaced_line_gives_its_route_back(void **state)
 }
 
 /* This shows a limit that internals/hubs.md states. */
-static void two_replaced_lines_lose_the_route_until_the_next_frame(void **state)
+static void two_replaced_lines_lose_the_route_until_the_next_frame(void **)
 {
-    (void)state;
     struct hub_line *newest = &hub.lines[3];
     attach(third, two->address);
     attach(newest, two->address);

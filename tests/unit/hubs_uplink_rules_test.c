@@ -19,17 +19,15 @@
 static struct connection_facts connection;
 static struct dial_facts hub;
 
-static int begin_attached(void **state)
+static int begin_attached(void **)
 {
-    (void)state;
     connection = (struct connection_facts){.is_attached = true, .interval_us = SECOND, .handshake_us = 2 * MS};
     hub = (struct dial_facts){.connection = {.interval_us = SECOND}};
     return 0;
 }
 
-static void heartbeats_follow_the_probes_unless_these_are_slow_or_off(void **state)
+static void heartbeats_follow_the_probes_unless_these_are_slow_or_off(void **)
 {
-    (void)state;
     assert_int_equal(uplink_rules_interval_us(200), 200 * MS);
     assert_int_equal(uplink_rules_interval_us(5000), 1250 * MS);
     assert_int_equal(uplink_rules_interval_us(0), 1250 * MS);
@@ -37,9 +35,8 @@ static void heartbeats_follow_the_probes_unless_these_are_slow_or_off(void **sta
 
 /* ---- an attached connection ---- */
 
-static void a_connection_fails_when_it_closes_or_falls_silent(void **state)
+static void a_connection_fails_when_it_closes_or_falls_silent(void **)
 {
-    (void)state;
     connection.silent_us = 1400 * MS;
     assert_true(uplink_rules_works(&connection));
     connection.silent_us = 1600 * MS; /* the hub has lost power, and TCP has noticed nothing */
@@ -50,9 +47,8 @@ static void a_connection_fails_when_it_closes_or_falls_silent(void **state)
     assert_false(uplink_rules_works(&connection));
 }
 
-static void a_distant_hub_gets_more_time_but_a_bad_handshake_does_not_hide_a_failure(void **state)
+static void a_distant_hub_gets_more_time_but_a_bad_handshake_does_not_hide_a_failure(void **)
 {
-    (void)state;
     connection.silent_us = 2 * SECOND;
     connection.handshake_us = 600 * MS;
     assert_true(uplink_rules_works(&connection));
@@ -62,18 +58,16 @@ static void a_distant_hub_gets_more_time_but_a_bad_handshake_does_not_hide_a_fai
     assert_false(uplink_rules_works(&connection));
 }
 
-static void a_connection_that_only_receives_fails(void **state)
+static void a_connection_that_only_receives_fails(void **)
 {
-    (void)state;
     connection.unanswered_us = 7 * SECOND; /* an outage is over, and the hub's frames arrive, but our side of TCP has backed off */
     assert_true(uplink_rules_works(&connection));
     connection.unanswered_us = 8 * SECOND; /* we could not refute a suspicion through it */
     assert_false(uplink_rules_works(&connection));
 }
 
-static void an_idle_connection_gets_one_heartbeat_at_a_time(void **state)
+static void an_idle_connection_gets_one_heartbeat_at_a_time(void **)
 {
-    (void)state;
     connection.silent_us = connection.heartbeat_age_us = 500 * MS;
     assert_false(uplink_rules_needs_heartbeat(&connection));
     connection.silent_us = connection.heartbeat_age_us = 750 * MS;
@@ -87,9 +81,8 @@ static void an_idle_connection_gets_one_heartbeat_at_a_time(void **state)
     assert_false(uplink_rules_needs_heartbeat(&connection));
 }
 
-static void a_busy_connection_needs_heartbeats_to_prove_that_it_also_sends(void **state)
+static void a_busy_connection_needs_heartbeats_to_prove_that_it_also_sends(void **)
 {
-    (void)state;
     connection.heartbeat_age_us = 2 * SECOND;
     assert_false(uplink_rules_needs_heartbeat(&connection));
     connection.heartbeat_age_us = 3 * SECOND; /* without one, it would fail after 8 s although it is well */
@@ -98,9 +91,8 @@ static void a_busy_connection_needs_heartbeats_to_prove_that_it_also_sends(void 
 
 /* ---- dialling ---- */
 
-static void a_hub_gets_one_attempt_at_a_time_and_then_a_pause(void **state)
+static void a_hub_gets_one_attempt_at_a_time_and_then_a_pause(void **)
 {
-    (void)state;
     assert_true(uplink_rules_may_dial(&hub));
 
     hub.is_dialling = true; /* its host does not answer, so the attempt outlasts the pause */
@@ -111,17 +103,15 @@ static void a_hub_gets_one_attempt_at_a_time_and_then_a_pause(void **state)
     assert_false(uplink_rules_may_dial(&hub));
 }
 
-static void the_pause_doubles_up_to_two_intervals(void **state)
+static void the_pause_doubles_up_to_two_intervals(void **)
 {
-    (void)state;
     assert_int_equal(uplink_rules_pause_us(SECOND, 0), 125 * MS);
     assert_int_equal(uplink_rules_pause_us(SECOND, 1), 250 * MS);
     assert_int_equal(uplink_rules_pause_us(SECOND, UPLINK_DOUBLINGS), 2 * SECOND);
 }
 
-static void a_silent_hub_is_dialled_again_but_after_the_others(void **state)
+static void a_silent_hub_is_dialled_again_but_after_the_others(void **)
 {
-    (void)state;
     assert_int_equal(uplink_rules_priority(&hub), DIAL_FIRST);
 
     hub.connection = connection;
@@ -132,16 +122,14 @@ static void a_silent_hub_is_dialled_again_but_after_the_others(void **state)
     assert_int_equal(uplink_rules_priority(&hub), DIAL_LAST);
 }
 
-static void a_member_also_dials_hubs_that_it_lists_as_gone(void **state)
+static void a_member_also_dials_hubs_that_it_lists_as_gone(void **)
 {
-    (void)state;
     hub.is_gone = true; /* our own network was down, so we have declared all hubs dead */
     assert_int_equal(uplink_rules_priority(&hub), DIAL_LAST);
 }
 
-static void a_hub_dials_a_gone_hub_only_if_the_news_may_be_outdated(void **state)
+static void a_hub_dials_a_gone_hub_only_if_the_news_may_be_outdated(void **)
 {
-    (void)state;
     hub.are_we_hub = true;
     assert_int_equal(uplink_rules_priority(&hub), DIAL_FIRST);
 
@@ -154,9 +142,8 @@ static void a_hub_dials_a_gone_hub_only_if_the_news_may_be_outdated(void **state
 
 /* ---- a full connection ---- */
 
-static void a_transfer_leaves_room_for_pings_and_these_for_heartbeats(void **state)
+static void a_transfer_leaves_room_for_pings_and_these_for_heartbeats(void **)
 {
-    (void)state;
     assert_true(uplink_rules_queue_limit(FRAME_STREAM_DATA, WINDOW) < uplink_rules_queue_limit(FRAME_OTHER_CELL, WINDOW));
     assert_true(uplink_rules_queue_limit(FRAME_OTHER_CELL, WINDOW) < uplink_rules_queue_limit(FRAME_CONTROL, WINDOW));
     assert_true(uplink_rules_queue_limit(FRAME_CONTROL, WINDOW) < WINDOW);

@@ -45,9 +45,8 @@ static bool is_outside(enum phase phase)
     return is_staying(phase) && phase != PHASE_MEMBER && phase != PHASE_DISPLACED;
 }
 
-static void no_input_leads_out_of_leaving_or_an_eviction(void **state)
+static void no_input_leads_out_of_leaving_or_an_eviction(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < MOVES; cell++) {
         struct move m = move_at(cell);
         MUST(implies(m.from == PHASE_LEAVING || m.from == PHASE_EVICTED, m.to == m.from));
@@ -55,9 +54,8 @@ static void no_input_leads_out_of_leaving_or_an_eviction(void **state)
     }
 }
 
-static void a_node_goes_exactly_when_it_is_told_to(void **state)
+static void a_node_goes_exactly_when_it_is_told_to(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < MOVES; cell++) {
         struct move m = move_at(cell);
         MUST(implies(is_staying(m.from), (m.to == PHASE_LEAVING) == (m.input == ON_LEAVE)));
@@ -65,9 +63,8 @@ static void a_node_goes_exactly_when_it_is_told_to(void **state)
     }
 }
 
-static void an_evicted_node_says_goodbye_before_it_falls_silent(void **state)
+static void an_evicted_node_says_goodbye_before_it_falls_silent(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < MOVES; cell++) {
         struct move m = move_at(cell);
         bool falls_silent = phase_is_silent(m.to) && !phase_is_silent(m.from);
@@ -75,18 +72,16 @@ static void an_evicted_node_says_goodbye_before_it_falls_silent(void **state)
     }
 }
 
-static void a_repeated_input_changes_nothing(void **state)
+static void a_repeated_input_changes_nothing(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < MOVES; cell++) {
         struct move m = move_at(cell);
         MUST(phase_after(m.to, m.input) == m.to);
     }
 }
 
-static void a_node_becomes_a_member_by_a_meeting_unless_it_waits_for_its_name(void **state)
+static void a_node_becomes_a_member_by_a_meeting_unless_it_waits_for_its_name(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < MOVES; cell++) {
         struct move m = move_at(cell);
         MUST(implies(is_outside(m.from), (m.to == PHASE_MEMBER) == (m.input == ON_MEETING)));
@@ -94,9 +89,8 @@ static void a_node_becomes_a_member_by_a_meeting_unless_it_waits_for_its_name(vo
     }
 }
 
-static void only_a_living_namesake_displaces_a_member(void **state)
+static void only_a_living_namesake_displaces_a_member(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < MOVES; cell++) {
         struct move m = move_at(cell);
         bool is_name_taken = m.input == ON_NAME_GIVEN || m.input == ON_NAME_HELD;
@@ -105,9 +99,8 @@ static void only_a_living_namesake_displaces_a_member(void **state)
     }
 }
 
-static void a_node_that_has_met_its_cluster_is_never_refused_and_never_joins_anew(void **state)
+static void a_node_that_has_met_its_cluster_is_never_refused_and_never_joins_anew(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < MOVES; cell++) {
         struct move m = move_at(cell);
         MUST(implies(m.from == PHASE_MEMBER && m.input != ON_WAKING, !is_outside(m.to)));
@@ -115,9 +108,8 @@ static void a_node_that_has_met_its_cluster_is_never_refused_and_never_joins_ane
     }
 }
 
-static void an_objection_refuses_a_node_until_it_meets_its_own_cluster(void **state)
+static void an_objection_refuses_a_node_until_it_meets_its_own_cluster(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < MOVES; cell++) {
         struct move m = move_at(cell);
         bool is_refused = m.from == PHASE_REFUSED || m.input == ON_OBJECTION;
@@ -126,9 +118,8 @@ static void an_objection_refuses_a_node_until_it_meets_its_own_cluster(void **st
     }
 }
 
-static void a_node_waits_for_others_from_its_join_until_nobody_is_left(void **state)
+static void a_node_waits_for_others_from_its_join_until_nobody_is_left(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < MOVES; cell++) {
         struct move m = move_at(cell);
         MUST(implies(m.from == PHASE_ALONE, (m.to == PHASE_JOINING) == (m.input == ON_JOIN)));
@@ -144,9 +135,8 @@ static bool may(enum phase phase, enum hearsay_action action)
     return phase_check(phase, action) == HEARSAY_OK;
 }
 
-static void an_evicted_node_never_sends_nor_does_anything_else(void **state)
+static void an_evicted_node_never_sends_nor_does_anything_else(void **)
 {
-    (void)state;
     for (enum phase phase = 0; phase < PHASE_COUNT; phase++) {
         for (enum hearsay_action action = 0; action <= HEARSAY_ACTION_SERVE; action++) {
             MUST(implies(may(phase, action), !is_evicted(phase)));
@@ -155,9 +145,8 @@ static void an_evicted_node_never_sends_nor_does_anything_else(void **state)
     }
 }
 
-static void a_ready_node_may_do_everything_and_any_other_says_why_it_is_not_ready(void **state)
+static void a_ready_node_may_do_everything_and_any_other_says_why_it_is_not_ready(void **)
 {
-    (void)state;
     for (enum phase phase = 0; phase < PHASE_COUNT; phase++) {
         bool is_ready = may(phase, HEARSAY_ACTION_SERVE);
         MUST(is_ready == (phase == PHASE_ALONE || phase == PHASE_MEMBER));
@@ -169,9 +158,8 @@ static void a_ready_node_may_do_everything_and_any_other_says_why_it_is_not_read
     }
 }
 
-static void a_joining_node_works_but_denies_nothing(void **state)
+static void a_joining_node_works_but_denies_nothing(void **)
 {
-    (void)state;
     for (enum phase phase = 0; phase < PHASE_COUNT; phase++) {
         for (enum hearsay_action action = 0; action <= HEARSAY_ACTION_SERVE; action++) {
             bool needs_the_whole_truth = action == HEARSAY_ACTION_DENY || action == HEARSAY_ACTION_SERVE;
@@ -181,18 +169,16 @@ static void a_joining_node_works_but_denies_nothing(void **state)
 }
 
 /* It must still be able to join its own cluster. */
-static void a_refused_node_only_reads_and_announces_itself(void **state)
+static void a_refused_node_only_reads_and_announces_itself(void **)
 {
-    (void)state;
     for (enum hearsay_action action = 0; action <= HEARSAY_ACTION_SERVE; action++) {
         MUST(may(PHASE_REFUSED, action) == (action == HEARSAY_ACTION_READ || action == HEARSAY_ACTION_ANNOUNCE));
     }
 }
 
 /* Programs hand their data over after the leave. */
-static void a_leaving_node_still_answers_and_sends_but_changes_nothing(void **state)
+static void a_leaving_node_still_answers_and_sends_but_changes_nothing(void **)
 {
-    (void)state;
     for (enum hearsay_action action = 0; action < HEARSAY_ACTION_SERVE; action++) {
         bool is_change = action == HEARSAY_ACTION_WRITE || action == HEARSAY_ACTION_ANNOUNCE;
         MUST(may(PHASE_LEAVING, action) == !is_change);
@@ -229,9 +215,8 @@ static struct visit visit_at(unsigned cell)
     return v;
 }
 
-static void a_node_on_trial_or_evicted_believes_nothing_and_answers_only_plain_pings(void **state)
+static void a_node_on_trial_or_evicted_believes_nothing_and_answers_only_plain_pings(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < VISITS; cell++) {
         struct visit v = visit_at(cell);
         MUST(implies(v.is_closed, v.admission != ADMISSION_ACCEPT));
@@ -239,9 +224,8 @@ static void a_node_on_trial_or_evicted_believes_nothing_and_answers_only_plain_p
     }
 }
 
-static void any_other_node_believes_its_members(void **state)
+static void any_other_node_believes_its_members(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < VISITS; cell++) {
         struct visit v = visit_at(cell);
         MUST(implies(!v.is_closed && v.sender == SENDER_MEMBER, v.admission == ADMISSION_ACCEPT));
@@ -249,9 +233,8 @@ static void any_other_node_believes_its_members(void **state)
 }
 
 /* The rumours follow the part that names the stranger. To skip only that part would let them in. */
-static void the_rumours_of_a_stranger_are_never_accepted(void **state)
+static void the_rumours_of_a_stranger_are_never_accepted(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < VISITS; cell++) {
         struct visit v = visit_at(cell);
         bool names_a_stranger = v.message != ADMIT_OTHER && v.sender != SENDER_MEMBER && v.sender != SENDER_NAMELESS;
@@ -261,9 +244,8 @@ static void the_rumours_of_a_stranger_are_never_accepted(void **state)
 }
 
 /* Serf and memberlist send no marks. */
-static void what_names_no_sender_is_believed_but_a_mark_must_name_a_member(void **state)
+static void what_names_no_sender_is_believed_but_a_mark_must_name_a_member(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < VISITS; cell++) {
         struct visit v = visit_at(cell);
         bool names_nobody = v.message == ADMIT_OTHER || (v.sender == SENDER_NAMELESS && v.message != ADMIT_MARK);
@@ -272,9 +254,8 @@ static void what_names_no_sender_is_believed_but_a_mark_must_name_a_member(void 
     }
 }
 
-static void an_inspector_always_gets_an_ack(void **state)
+static void an_inspector_always_gets_an_ack(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < VISITS; cell++) {
         struct visit v = visit_at(cell);
         MUST(implies(v.sender == SENDER_NAMELESS && v.message == ADMIT_PING, v.is_served));
@@ -282,9 +263,8 @@ static void an_inspector_always_gets_an_ack(void **state)
 }
 
 /* An ack would refute the suspicion of a member that had our address before. */
-static void a_possible_newcomer_is_answered_unless_it_accuses_us(void **state)
+static void a_possible_newcomer_is_answered_unless_it_accuses_us(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < VISITS; cell++) {
         struct visit v = visit_at(cell);
         bool is_request = v.message == ADMIT_PING || v.message == ADMIT_INDIRECT_PING;
@@ -294,18 +274,16 @@ static void a_possible_newcomer_is_answered_unless_it_accuses_us(void **state)
 }
 
 /* It would otherwise declare a node dead that it can reach. */
-static void a_sender_that_knows_our_life_is_answered_even_if_it_accuses_us(void **state)
+static void a_sender_that_knows_our_life_is_answered_even_if_it_accuses_us(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < VISITS; cell++) {
         struct visit v = visit_at(cell);
         MUST(implies(!v.is_closed && v.sender == SENDER_ACQUAINTED && v.message != ADMIT_MARK, v.is_served));
     }
 }
 
-static void another_cluster_gets_no_ack_that_keeps_its_lost_member_alive(void **state)
+static void another_cluster_gets_no_ack_that_keeps_its_lost_member_alive(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < VISITS; cell++) {
         struct visit v = visit_at(cell);
         MUST(implies(!v.is_closed && v.sender == SENDER_FOREIGN && v.message != ADMIT_OTHER, !v.is_served));
@@ -314,9 +292,8 @@ static void another_cluster_gets_no_ack_that_keeps_its_lost_member_alive(void **
 }
 
 /* It knows no members yet, so any prober may be of its own cluster. */
-static void a_node_on_trial_answers_every_ping_until_it_is_refused(void **state)
+static void a_node_on_trial_answers_every_ping_until_it_is_refused(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < VISITS; cell++) {
         struct visit v = visit_at(cell);
         bool is_waiting = v.is_closed && !v.is_refused && v.phase != PHASE_EVICTED;
@@ -360,9 +337,8 @@ static struct hearing hearing_at(unsigned cell)
     return h;
 }
 
-static void a_node_joins_its_own_cluster_and_outside_a_trial_any_other(void **state)
+static void a_node_joins_its_own_cluster_and_outside_a_trial_any_other(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < HEARINGS; cell++) {
         struct hearing h = hearing_at(cell);
         MUST(implies(h.is_confirmed || !belonging_is_on_trial(&h.ours), h.verdict == TRIAL_JOIN));
@@ -370,9 +346,8 @@ static void a_node_joins_its_own_cluster_and_outside_a_trial_any_other(void **st
 }
 
 /* A host that has moved must find out that a seed belongs to another cluster, even if that cluster has no data yet. */
-static void every_answer_names_the_cluster_with_or_without_data(void **state)
+static void every_answer_names_the_cluster_with_or_without_data(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < HEARINGS; cell++) {
         struct hearing h = hearing_at(cell);
         struct message_push_pull_header answer = {0};
@@ -381,9 +356,8 @@ static void every_answer_names_the_cluster_with_or_without_data(void **state)
     }
 }
 
-static void a_node_on_trial_never_joins_another_id_and_objects_to_nothing_else(void **state)
+static void a_node_on_trial_never_joins_another_id_and_objects_to_nothing_else(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < HEARINGS; cell++) {
         struct hearing h = hearing_at(cell);
         MUST(implies(belonging_is_on_trial(&h.ours) && h.is_contradicted, h.verdict != TRIAL_JOIN));
@@ -392,9 +366,8 @@ static void a_node_on_trial_never_joins_another_id_and_objects_to_nothing_else(v
 }
 
 /* Its addresses may have gone to anybody. */
-static void the_snapshot_refuses_a_node_only_if_it_has_no_seeds(void **state)
+static void the_snapshot_refuses_a_node_only_if_it_has_no_seeds(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < HEARINGS; cell++) {
         struct hearing h = hearing_at(cell);
         bool counts = h.source != TRIAL_SNAPSHOT || h.ours.cluster.belonging == HEARSAY_TRIAL_FIRST;
@@ -407,9 +380,8 @@ static bool expects_a_better_witness(const struct hearing *h)
     return h->ours.cluster.objection != NULL || h->ours.cluster.belonging == HEARSAY_TRIAL_LOOKING;
 }
 
-static void a_node_waits_for_its_own_id_after_an_objection_and_while_seeds_may_answer(void **state)
+static void a_node_waits_for_its_own_id_after_an_objection_and_while_seeds_may_answer(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < HEARINGS; cell++) {
         struct hearing h = hearing_at(cell);
         MUST(implies(h.is_undecided && expects_a_better_witness(&h), h.verdict == TRIAL_WAIT));
@@ -417,9 +389,8 @@ static void a_node_waits_for_its_own_id_after_an_objection_and_while_seeds_may_a
 }
 
 /* So a whole cluster can change its key, or be restored elsewhere. */
-static void without_a_witness_a_node_joins_where_no_move_is_likely(void **state)
+static void without_a_witness_a_node_joins_where_no_move_is_likely(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < HEARINGS; cell++) {
         struct hearing h = hearing_at(cell);
         bool is_peer_likely_ours = h.source == TRIAL_SEED || (h.source == TRIAL_REQUEST && h.peer.cluster == OUR_ID);
@@ -450,9 +421,8 @@ static struct folder_claim claim_of(const struct folder_facts *folders, size_t c
     return folder_claim_of(folders, count, (struct hearsay_cluster_id){.number = MADE_ID});
 }
 
-static void a_folder_keeps_its_id_unless_it_is_changed_and_empty(void **state)
+static void a_folder_keeps_its_id_unless_it_is_changed_and_empty(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < FOLDERS; cell++) {
         struct folder_facts f = folder_at(cell);
         struct folder_claim claim = claim_of(&f, 1);
@@ -462,9 +432,8 @@ static void a_folder_keeps_its_id_unless_it_is_changed_and_empty(void **state)
     }
 }
 
-static void an_id_that_outlives_a_change_is_on_trial(void **state)
+static void an_id_that_outlives_a_change_is_on_trial(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < FOLDERS; cell++) {
         struct folder_facts f = folder_at(cell);
         struct folder_claim claim = claim_of(&f, 1);
@@ -472,9 +441,8 @@ static void an_id_that_outlives_a_change_is_on_trial(void **state)
     }
 }
 
-static void a_node_is_fresh_only_without_data_and_rekeyed_only_with_its_label_and_seeds(void **state)
+static void a_node_is_fresh_only_without_data_and_rekeyed_only_with_its_label_and_seeds(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < FOLDERS; cell++) {
         struct folder_facts f = folder_at(cell);
         struct folder_claim claim = claim_of(&f, 1);
@@ -484,9 +452,8 @@ static void a_node_is_fresh_only_without_data_and_rekeyed_only_with_its_label_an
     }
 }
 
-static void one_folder_puts_a_node_on_trial_and_data_of_two_clusters_belongs_to_neither(void **state)
+static void one_folder_puts_a_node_on_trial_and_data_of_two_clusters_belongs_to_neither(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < FOLDERS * FOLDERS; cell++) {
         struct folder_facts f[] = {folder_at(cell / FOLDERS), folder_at(cell % FOLDERS)};
         NAME_CELL("folders %u and %u", cell / FOLDERS, cell % FOLDERS);

@@ -46,9 +46,8 @@ static void on_output(struct neighbours *n, const struct hearsay_output *output)
     heard += output->type == HEARSAY_NOTIFY && output->event.type == HEARSAY_USER_EVENT;
 }
 
-static int start(void **state)
+static int start(void **)
 {
-    (void)state;
     neighbours_init(&play, on_output);
     neighbours_start(&play);
     neighbour_appears(&play, 2);
@@ -57,9 +56,8 @@ static int start(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     assert_true(neighbours_stop(&play));
     return 0;
 }
@@ -87,9 +85,8 @@ static void say(unsigned source, enum repair_kind kind, struct hearsay_bytes bod
     buffer_deinit(&out);
 }
 
-static void a_question_for_all_events_gets_a_bounded_answer_at_the_members_address(void **state)
+static void a_question_for_all_events_gets_a_bounded_answer_at_the_members_address(void **)
 {
-    (void)state;
     static const char payload[400];
     uint8_t body[29];
     uint64_t life, ltime;
@@ -106,9 +103,8 @@ static void a_question_for_all_events_gets_a_bounded_answer_at_the_members_addre
     assert_int_equal(packets_to[STRANGER], 0);
 }
 
-static void a_wanted_fact_is_sent_if_the_node_has_it(void **state)
+static void a_wanted_fact_is_sent_if_the_node_has_it(void **)
 {
-    (void)state;
     uint8_t fact[8];
     uint64_t life, ltime;
     assert_int_equal(hearsay_send_event(play.node, play.now, "deploy", NULL, 0, false), HEARSAY_OK);
@@ -121,9 +117,8 @@ static void a_wanted_fact_is_sent_if_the_node_has_it(void **state)
     }
 }
 
-static void an_event_that_was_asked_for_is_not_passed_on(void **state)
+static void an_event_that_was_asked_for_is_not_passed_on(void **)
 {
-    (void)state;
     for (uint64_t number = 1; number <= 2; number++) {
         uint8_t event[100];
         struct writer w = writer_of(event, sizeof event);
@@ -137,9 +132,8 @@ static void an_event_that_was_asked_for_is_not_passed_on(void **state)
     }
 }
 
-static void events_are_sent_again_unharmed_although_their_sender_changed_its_name(void **state)
+static void events_are_sent_again_unharmed_although_their_sender_changed_its_name(void **)
 {
-    (void)state;
     static const char *const names[] = {"ip-10-0-12-34.internal", "web", "ip-10-0-12-34.eu-central-1.internal"};
     uint8_t bytes[200];
     for (uint64_t number = 1; number <= 3; number++) {
@@ -157,9 +151,8 @@ static void events_are_sent_again_unharmed_although_their_sender_changed_its_nam
     assert_int_equal(resent, 3);
 }
 
-static void a_member_that_introduces_itself_may_call_from_another_address(void **state)
+static void a_member_that_introduces_itself_may_call_from_another_address(void **)
 {
-    (void)state;
     for (int is_introduced = 0; is_introduced <= 1; is_introduced++) {
         uint8_t frame[1 + RECIPIENT_BYTES_MAX] = {MESSAGE_INTRODUCTION}, hello[64];
         struct hearsay_address from = neighbour_address(STRANGER);

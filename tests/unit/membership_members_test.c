@@ -12,11 +12,8 @@
 
 #include <stdio.h>
 
-static bool is_nobody(const struct members *m, uint32_t slot, const void *context)
+static bool is_nobody(const struct members *, uint32_t, const void *)
 {
-    (void)m;
-    (void)slot;
-    (void)context;
     return false;
 }
 

@@ -41,10 +41,9 @@ static void n2_says(const struct message *message)
     neighbours_take(&play);
 }
 
-static void a_pruned_member_answers_old_pings(void **state)
+static void a_pruned_member_answers_old_pings(void **)
 {
     struct hearsay_member member;
-    (void)state;
     neighbours_init(&play, note_pings);
     play.options.probe_interval_ms = 1000;
     neighbours_start(&play);
@@ -61,14 +60,13 @@ static void a_pruned_member_answers_old_pings(void **state)
     assert_true(neighbours_stop(&play));
 }
 
-static void a_held_connection_ends_with_its_pruned_member(void **state)
+static void a_held_connection_ends_with_its_pruned_member(void **)
 {
     uint8_t bytes[256];
     struct writer w = writer_of(bytes, sizeof bytes);
     struct buffer sealed = {.memory = &memory_system};
     struct hearsay_address from = neighbour_address(2);
     struct hearsay_bytes n2 = bytes_of_string("n2");
-    (void)state;
     neighbours_init(&play, note_pings);
     play.options.probe_interval_ms = 1000;
     neighbours_start(&play);

@@ -29,16 +29,14 @@ static void ignore(struct neighbours *neighbours, const struct hearsay_output *o
 }
 
 /* Each test changes the options that it needs, and starts the node. */
-static int prepare(void **state)
+static int prepare(void **)
 {
-    (void)state;
     neighbours_init(&n, ignore);
     return 0;
 }
 
-static int finish(void **state)
+static int finish(void **)
 {
-    (void)state;
     return neighbours_stop(&n) ? 0 : -1;
 }
 
@@ -51,9 +49,8 @@ static const char *item_id(unsigned number)
 
 /* ---- parts that are off ---- */
 
-static void calls_of_the_store_need_a_store(void **state)
+static void calls_of_the_store_need_a_store(void **)
 {
-    (void)state;
     n.options.store = 0;
     neighbours_start(&n);
 
@@ -69,9 +66,8 @@ static void calls_of_the_store_need_a_store(void **state)
     assert_false(hearsay_compact_store(n.node));
 }
 
-static void calls_of_items_need_the_option(void **state)
+static void calls_of_items_need_the_option(void **)
 {
-    (void)state;
     neighbours_start(&n);
 
     GIVES(hearsay_item_add(AT, item_id(1), 1, NULL, 0, false), HEARSAY_ERR_ITEMS_OFF);
@@ -89,9 +85,8 @@ static void calls_of_items_need_the_option(void **state)
     assert_int_equal(hearsay_item_pieces(n.node, item_id(1)), 0);
 }
 
-static void memberlist_alone_has_no_calls_of_serf_or_hearsay(void **state)
+static void memberlist_alone_has_no_calls_of_serf_or_hearsay(void **)
 {
-    (void)state;
     hearsay_options_memberlist(&n.options);
     neighbours_start(&n);
 
@@ -112,9 +107,8 @@ static void memberlist_alone_has_no_calls_of_serf_or_hearsay(void **state)
 
 /* ---- wrong arguments ---- */
 
-static void names_addresses_and_numbers_are_checked(void **state)
+static void names_addresses_and_numbers_are_checked(void **)
 {
-    (void)state;
     neighbours_start(&n);
 
     struct hearsay_address address = neighbour_address(2);
@@ -137,9 +131,8 @@ static void names_addresses_and_numbers_are_checked(void **state)
     assert_int_equal(hearsay_counters(n.node)->drop_malformed, 1);
 }
 
-static void a_restore_needs_its_sender_first(void **state)
+static void a_restore_needs_its_sender_first(void **)
 {
-    (void)state;
     neighbours_start(&n);
 
     struct hearsay_bytes payload = hearsay_string("v2");
@@ -152,9 +145,8 @@ static void a_restore_needs_its_sender_first(void **state)
     GIVES(hearsay_restore_event(AT, 1, 1, 0, NULL, payload, false), HEARSAY_ERR_NULL);
 }
 
-static void items_and_tickets_must_be_known(void **state)
+static void items_and_tickets_must_be_known(void **)
 {
-    (void)state;
     n.options.items = 1;
     neighbours_start(&n);
 
@@ -169,9 +161,8 @@ static void items_and_tickets_must_be_known(void **state)
     GIVES(hearsay_piece_done(AT, 1, true, NULL, 1), HEARSAY_ERR_NULL);
 }
 
-static void a_closed_set_is_unknown(void **state)
+static void a_closed_set_is_unknown(void **)
 {
-    (void)state;
     neighbours_start(&n);
 
     uint32_t set;
@@ -191,9 +182,8 @@ static void a_closed_set_is_unknown(void **state)
     GIVES(hearsay_set_save(n.node, set, NULL, 0, &(size_t){0}), HEARSAY_ERR_UNKNOWN_SET);
 }
 
-static void each_state_has_its_word(void **state)
+static void each_state_has_its_word(void **)
 {
-    (void)state;
     neighbours_start(&n);
 
     assert_string_equal(hearsay_state_text(hearsay_get_state(n.node)), "alone");
@@ -209,9 +199,8 @@ static void each_state_has_its_word(void **state)
 
 /* ---- full tables ---- */
 
-static void members_beyond_members_max_are_counted_and_dropped(void **state)
+static void members_beyond_members_max_are_counted_and_dropped(void **)
 {
-    (void)state;
     n.options.members_max = 3;
     neighbours_start(&n);
     for (unsigned number = 2; number <= 5; number++) {
@@ -226,9 +215,8 @@ static void members_beyond_members_max_are_counted_and_dropped(void **state)
     assert_true(hearsay_counters(n.node)->drop_members_full >= 2);
 }
 
-static void only_dropped_items_make_room_in_a_full_inventory(void **state)
+static void only_dropped_items_make_room_in_a_full_inventory(void **)
 {
-    (void)state;
     n.options.items = 1;
     neighbours_start(&n);
     for (unsigned number = 0; number < INVENTORY_MAX; number++) {
@@ -246,9 +234,8 @@ static void only_dropped_items_make_room_in_a_full_inventory(void **state)
     }
 }
 
-static void a_closed_set_makes_room_for_another(void **state)
+static void a_closed_set_makes_room_for_another(void **)
 {
-    (void)state;
     neighbours_start(&n);
 
     uint32_t set;

@@ -83,9 +83,8 @@ static void step(void)
 
 /* ---- the cluster ---- */
 
-static void on_event(void *context, struct host *host, const struct hearsay_event *event)
+static void on_event(void *, struct host *host, const struct hearsay_event *event)
 {
-    (void)context;
     if (trial.plan->on_event != NULL) {
         trial.plan->on_event(host, event);
     }
@@ -258,33 +257,28 @@ static void exchange_messages(void)
     }
 }
 
-static void messages(void **state)
+static void messages(void **)
 {
-    (void)state;
     sweep(&(struct plan){exchange_messages, on_letter, TOPOLOGY_MESH, HEARSAY_SERF, 0});
 }
 
-static void messages_in_memberlists_protocol(void **state)
+static void messages_in_memberlists_protocol(void **)
 {
-    (void)state;
     sweep(&(struct plan){exchange_messages, on_letter, TOPOLOGY_MESH, HEARSAY_MEMBERLIST, 0});
 }
 
-static void hubs_behind_nat(void **state)
+static void hubs_behind_nat(void **)
 {
-    (void)state;
     sweep(&(struct plan){exchange_messages, on_letter, TOPOLOGY_NAT, HEARSAY_SERF, 1});
 }
 
-static void hubs_for_clients(void **state)
+static void hubs_for_clients(void **)
 {
-    (void)state;
     sweep(&(struct plan){exchange_messages, on_letter, TOPOLOGY_CLIENTS, HEARSAY_SERF, 1});
 }
 
-static void hubs_in_a_pair(void **state)
+static void hubs_in_a_pair(void **)
 {
-    (void)state;
     sweep(&(struct plan){exchange_messages, on_letter, TOPOLOGY_NAT, HEARSAY_SERF, 2});
 }
 
@@ -350,9 +344,8 @@ static void replicate_a_set(void)
     EXPECT(hearsay_set_close(AT(replicas[0].host), replicas[0].set) == HEARSAY_OK);
 }
 
-static void sets(void **state)
+static void sets(void **)
 {
-    (void)state;
     sweep(&(struct plan){replicate_a_set, NULL, TOPOLOGY_MESH, HEARSAY_SERF, 0});
 }
 
@@ -435,9 +428,8 @@ static void send_an_item(void)
     AWAIT(do_jobs_until_all_keep_it());
 }
 
-static void items(void **state)
+static void items(void **)
 {
-    (void)state;
     sweep(&(struct plan){send_an_item, on_piece, TOPOLOGY_MESH, HEARSAY_SERF, 0});
 }
 

@@ -16,33 +16,29 @@
 
 static struct last_writes_facts facts;
 
-static int begin_leave(void **state)
+static int begin_leave(void **)
 {
-    (void)state;
     facts = (struct last_writes_facts){
         .are_unconfirmed = true, .has_time = true, .has_holder = true, .has_intent = true, .in_company_us = 60000000};
     return 0;
 }
 
-static void a_leave_sends_its_writes_until_they_are_confirmed(void **state)
+static void a_leave_sends_its_writes_until_they_are_confirmed(void **)
 {
-    (void)state;
     STEP_IS(SEND);
 
     facts.are_unconfirmed = false;
     STEP_IS(GO_ON);
 }
 
-static void a_leave_goes_on_when_its_time_is_over(void **state)
+static void a_leave_goes_on_when_its_time_is_over(void **)
 {
-    (void)state;
     facts.has_time = false;
     STEP_IS(GO_ON);
 }
 
-static void the_only_store_does_not_wait_even_beside_serf(void **state)
+static void the_only_store_does_not_wait_even_beside_serf(void **)
 {
-    (void)state;
     facts.has_holder = false;
     STEP_IS(GO_ON);
 
@@ -50,9 +46,8 @@ static void the_only_store_does_not_wait_even_beside_serf(void **state)
     STEP_IS(GO_ON);
 }
 
-static void a_job_that_has_just_joined_looks_for_a_store(void **state)
+static void a_job_that_has_just_joined_looks_for_a_store(void **)
 {
-    (void)state;
     facts.has_holder = false;
     facts.has_unknown_members = true;
     facts.in_company_us = LAST_WRITES_SEARCH_US - 1;
@@ -62,16 +57,14 @@ static void a_job_that_has_just_joined_looks_for_a_store(void **state)
     STEP_IS(GO_ON);
 }
 
-static void an_import_in_the_feeds_is_not_sent_twice(void **state)
+static void an_import_in_the_feeds_is_not_sent_twice(void **)
 {
-    (void)state;
     facts.is_feeding = true;
     STEP_IS(WAIT);
 }
 
-static void without_an_intent_only_an_upload_ends_the_wait(void **state)
+static void without_an_intent_only_an_upload_ends_the_wait(void **)
 {
-    (void)state;
     facts.is_uploading = true;
     STEP_IS(SEND);
 
@@ -82,9 +75,8 @@ static void without_an_intent_only_an_upload_ends_the_wait(void **state)
     STEP_IS(SEND);
 }
 
-static void without_an_intent_small_writes_get_a_moment_beside_an_upload(void **state)
+static void without_an_intent_small_writes_get_a_moment_beside_an_upload(void **)
 {
-    (void)state;
     facts.has_intent = false;
     facts.is_uploading = facts.has_small_writes = true;
     STEP_IS(SEND);

@@ -53,9 +53,8 @@ static struct judged_event event_at(unsigned cell)
     return e;
 }
 
-static void a_node_gets_the_events_from_its_first_join_on(void **state)
+static void a_node_gets_the_events_from_its_first_join_on(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < EVENTS; cell++) {
         struct judged_event e = event_at(cell);
         MUST(implies(e.state == EVENT_START_ALONE, e.fate != FATE_DELIVER));
@@ -64,9 +63,8 @@ static void a_node_gets_the_events_from_its_first_join_on(void **state)
     }
 }
 
-static void a_node_with_only_a_clock_gets_what_its_former_run_cannot_have_had(void **state)
+static void a_node_with_only_a_clock_gets_what_its_former_run_cannot_have_had(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < EVENTS; cell++) {
         struct judged_event e = event_at(cell);
         bool is_surely_new = e.ltime > FORMER_CLOCK || e.sent_s >= START;
@@ -74,9 +72,8 @@ static void a_node_with_only_a_clock_gets_what_its_former_run_cannot_have_had(vo
     }
 }
 
-static void only_such_a_node_reports_events_and_only_those_of_its_downtime(void **state)
+static void only_such_a_node_reports_events_and_only_those_of_its_downtime(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < EVENTS; cell++) {
         struct judged_event e = event_at(cell);
         bool was_down = e.state == EVENT_START_SNAPSHOT && e.sent_s > FORMER_STOP;
@@ -85,9 +82,8 @@ static void only_such_a_node_reports_events_and_only_those_of_its_downtime(void 
     }
 }
 
-static void a_clock_of_own_events_is_no_snapshot(void **state)
+static void a_clock_of_own_events_is_no_snapshot(void **)
 {
-    (void)state;
     for (unsigned own_events = 0; own_events < 2 * FORMER_CLOCK; own_events++) {
         NAME_CELL("%u own events", own_events);
         struct event_start start;
@@ -121,9 +117,8 @@ static struct first_sync sync_at(unsigned cell)
     return s;
 }
 
-static void only_the_first_state_sync_is_special(void **state)
+static void only_the_first_state_sync_is_special(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < SYNCS; cell++) {
         struct first_sync s = sync_at(cell);
         uint64_t least = event_start_least(&s.start);
@@ -132,9 +127,8 @@ static void only_the_first_state_sync_is_special(void **state)
     }
 }
 
-static void a_newcomer_starts_behind_its_first_state_and_others_behind_their_former_run(void **state)
+static void a_newcomer_starts_behind_its_first_state_and_others_behind_their_former_run(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < SYNCS; cell++) {
         struct first_sync s = sync_at(cell);
         bool has_past = s.start.state >= EVENT_START_JOURNAL;
@@ -146,9 +140,8 @@ static void a_newcomer_starts_behind_its_first_state_and_others_behind_their_for
 }
 
 /* A later state may hold events that concern the node. */
-static void only_a_prompt_state_says_what_is_old(void **state)
+static void only_a_prompt_state_says_what_is_old(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < SYNCS; cell++) {
         struct first_sync s = sync_at(cell);
         MUST(implies(s.start.state == EVENT_START_NEWCOMER, (s.merge == MERGE_START_HERE) == (s.at_s <= MEETING)));
@@ -176,9 +169,8 @@ static struct search search_at(unsigned cell)
     return s;
 }
 
-static void a_gap_waits_for_ever_only_for_a_sender_that_may_return_and_while_it_holds_nothing_up(void **state)
+static void a_gap_waits_for_ever_only_for_a_sender_that_may_return_and_while_it_holds_nothing_up(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < SEARCHES; cell++) {
         struct search s = search_at(cell);
         bool may_return = s.sender == GAP_SENDER_SILENT || s.sender == GAP_SENDER_FAILED;
@@ -187,9 +179,8 @@ static void a_gap_waits_for_ever_only_for_a_sender_that_may_return_and_while_it_
     }
 }
 
-static void more_evidence_never_makes_a_search_longer(void **state)
+static void more_evidence_never_makes_a_search_longer(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < SEARCHES; cell++) {
         struct search s = search_at(cell);
         MUST(s.patience_us >= gap_patience_us(GAP_SENDER_LACKS, s.members, false));
@@ -200,9 +191,8 @@ static void more_evidence_never_makes_a_search_longer(void **state)
     }
 }
 
-static void a_search_waits_for_those_who_have_not_answered(void **state)
+static void a_search_waits_for_those_who_have_not_answered(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < SEARCHES; cell++) {
         struct search s = search_at(cell);
         bool is_somebody_silent = s.sender == GAP_SENDER_SILENT || s.members <= GAP_SOME_SILENT;
@@ -214,9 +204,8 @@ static void a_search_waits_for_those_who_have_not_answered(void **state)
 }
 
 /* Otherwise the message may still be under way. */
-static void a_search_ends_at_once_only_if_all_have_dropped_the_message(void **state)
+static void a_search_ends_at_once_only_if_all_have_dropped_the_message(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < SEARCHES; cell++) {
         struct search s = search_at(cell);
         MUST((s.patience_us == 0) == (s.sender == GAP_SENDER_LACKS && s.members == GAP_ALL_DROPPED));
@@ -226,9 +215,8 @@ static void a_search_ends_at_once_only_if_all_have_dropped_the_message(void **st
 #define LONGEST_S 40
 #define FRESH_S 5 /* for so long, an answer counts */
 
-static void a_gap_is_given_up_only_after_its_patience_and_on_fresh_answers(void **state)
+static void a_gap_is_given_up_only_after_its_patience_and_on_fresh_answers(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < LONGEST_S * LONGEST_S * LONGEST_S; cell++) {
         unsigned rest = cell;
         unsigned patience_s = take_coordinate(&rest, LONGEST_S), age_s = take_coordinate(&rest, LONGEST_S);

@@ -36,18 +36,16 @@ static bool is_as_safe(struct route route, struct route other)
     return route.uses_rings >= other.uses_rings && route.adds_random >= other.adds_random && route.resends_recent >= other.resends_recent;
 }
 
-static void every_message_has_some_path_under_every_set_of_conditions(void **state)
+static void every_message_has_some_path_under_every_set_of_conditions(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < TRIPS; cell++) {
         struct trip t = trip_at(cell);
         MUST(t.route.uses_rings || t.route.adds_random);
     }
 }
 
-static void in_a_calm_cluster_a_message_takes_one_path_once_and_at_full_speed(void **state)
+static void in_a_calm_cluster_a_message_takes_one_path_once_and_at_full_speed(void **)
 {
-    (void)state;
     for (enum traffic traffic = 0; traffic < TRAFFIC_KINDS; traffic++) {
         NAME_CELL("traffic %u", traffic);
         struct route route = route_under(traffic, WHEN_ALWAYS);
@@ -57,9 +55,8 @@ static void in_a_calm_cluster_a_message_takes_one_path_once_and_at_full_speed(vo
     }
 }
 
-static void loss_never_takes_a_copy_away(void **state)
+static void loss_never_takes_a_copy_away(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < TRIPS; cell++) {
         struct trip t = trip_at(cell);
         MUST(is_as_safe(route_under(t.traffic, t.conditions | WHEN_LOSSY), t.route));
@@ -67,9 +64,8 @@ static void loss_never_takes_a_copy_away(void **state)
     }
 }
 
-static void under_loss_no_claim_or_event_relies_on_one_round_of_the_rings(void **state)
+static void under_loss_no_claim_or_event_relies_on_one_round_of_the_rings(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < TRIPS; cell++) {
         struct trip t = trip_at(cell);
         MUST(implies(t.traffic == TRAFFIC_CLAIM && is_under(t, WHEN_LOSSY), t.route.adds_random));
@@ -77,27 +73,24 @@ static void under_loss_no_claim_or_event_relies_on_one_round_of_the_rings(void *
     }
 }
 
-static void a_claim_is_gossiped_where_the_rings_may_not_bring_it(void **state)
+static void a_claim_is_gossiped_where_the_rings_may_not_bring_it(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < TRIPS; cell++) {
         struct trip t = trip_at(cell);
         MUST(implies(t.traffic == TRAFFIC_CLAIM && is_under(t, WHEN_WITHOUT_RINGS | WHEN_FAR), t.route.adds_random));
     }
 }
 
-static void claims_stay_off_rings_that_are_switched_off_or_change_too_fast(void **state)
+static void claims_stay_off_rings_that_are_switched_off_or_change_too_fast(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < TRIPS; cell++) {
         struct trip t = trip_at(cell);
         MUST(implies(t.traffic == TRAFFIC_CLAIM && is_under(t, WHEN_RINGS_OFF | WHEN_CROWD | WHEN_LULL), !t.route.uses_rings));
     }
 }
 
-static void a_claim_never_waits_for_a_pace(void **state)
+static void a_claim_never_waits_for_a_pace(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < TRIPS; cell++) {
         struct trip t = trip_at(cell);
         MUST(implies(t.traffic == TRAFFIC_CLAIM, !t.route.is_paced));
@@ -105,9 +98,8 @@ static void a_claim_never_waits_for_a_pace(void **state)
 }
 
 /* Random copies would overflow the socket that the pace protects. */
-static void events_never_flood_a_member_that_cannot_ask_again_nor_exceed_a_low_rate(void **state)
+static void events_never_flood_a_member_that_cannot_ask_again_nor_exceed_a_low_rate(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < TRIPS; cell++) {
         struct trip t = trip_at(cell);
         MUST(implies(t.traffic == TRAFFIC_EVENT, t.route.is_paced == is_under(t, WHEN_WITHOUT_NUMBERS | WHEN_LOW_RATE)));
@@ -115,9 +107,8 @@ static void events_never_flood_a_member_that_cannot_ask_again_nor_exceed_a_low_r
     }
 }
 
-static void another_program_never_gets_only_ids_or_fewer_copies(void **state)
+static void another_program_never_gets_only_ids_or_fewer_copies(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < TRIPS; cell++) {
         struct trip t = trip_at(cell);
         MUST(implies(is_under(t, WHEN_OTHER_PROGRAM), !t.route.repeats_by_id && !t.route.has_few_copies));
@@ -125,9 +116,8 @@ static void another_program_never_gets_only_ids_or_fewer_copies(void **state)
 }
 
 /* They share a queue and its packets. */
-static void queries_take_the_rings_with_events_and_are_gossiped_where_no_repair_follows(void **state)
+static void queries_take_the_rings_with_events_and_are_gossiped_where_no_repair_follows(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < TRIPS; cell++) {
         struct trip t = trip_at(cell);
         MUST(implies(t.traffic == TRAFFIC_QUERY, t.route.uses_rings == route_under(TRAFFIC_EVENT, t.conditions).uses_rings));
@@ -136,9 +126,8 @@ static void queries_take_the_rings_with_events_and_are_gossiped_where_no_repair_
 }
 
 /* Such a member sends a burst only to random members, and counts on others that do the same. */
-static void writes_are_gossiped_beside_a_member_that_passes_no_burst_on(void **state)
+static void writes_are_gossiped_beside_a_member_that_passes_no_burst_on(void **)
 {
-    (void)state;
     for (unsigned cell = 0; cell < TRIPS; cell++) {
         struct trip t = trip_at(cell);
         MUST(implies(t.traffic == TRAFFIC_BURST && is_under(t, WHEN_WITHOUT_FEEDS), t.route.adds_random));

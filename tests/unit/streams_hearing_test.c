@@ -17,9 +17,8 @@ static uint32_t opened;   /* the newest stream of the node … */
 static uint32_t fetching; /* … and the one on which it waits for a value */
 static bool has_ended;    /* the latter */
 
-static void on_output(struct neighbours *n, const struct hearsay_output *output)
+static void on_output(struct neighbours *, const struct hearsay_output *output)
 {
-    (void)n;
     if (output->type == HEARSAY_OPEN_STREAM) {
         opened = output->stream;
     } else if (output->type == HEARSAY_CLOSE_STREAM) {
@@ -42,11 +41,10 @@ static void put_offers(struct writer *w, const char *const *keys, unsigned count
 }
 
 /* The node fetches a value from n2. The answer is late, and what arrives next is read before the node's timer is served, as drivers do. */
-static int start_fetching(void **state)
+static int start_fetching(void **)
 {
     static const char *const keys[] = {"k1"};
     uint8_t bytes[128];
-    (void)state;
     neighbours_init(&play, on_output);
     play.options.rings = 0; /* or the stream would stay open for the next event */
     neighbours_start(&play);
@@ -69,9 +67,8 @@ static int start_fetching(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     assert_true(neighbours_stop(&play));
     return 0;
 }
@@ -92,11 +89,10 @@ static void say_last_words(const struct writer *message, unsigned questions)
     assert_true(has_ended);
 }
 
-static void an_announcement_is_heard_to_its_end(void **state)
+static void an_announcement_is_heard_to_its_end(void **)
 {
     static uint8_t bytes[130000]; /* the allocator gives back to the system what is so large */
     static uint64_t ids[16000];
-    (void)state;
     for (unsigned i = 0; i < 16000; i++) {
         ids[i] = 1000 + i;
     }
@@ -105,31 +101,28 @@ static void an_announcement_is_heard_to_its_end(void **state)
     say_last_words(&w, 1025);
 }
 
-static void offers_are_heard_to_their_end(void **state)
+static void offers_are_heard_to_their_end(void **)
 {
     static const char *const keys[] = {"k2", "k3", "k4"};
     uint8_t bytes[512];
-    (void)state;
     struct writer w = neighbours_begin(&play, bytes, sizeof bytes, STORE_MESSAGE_PUSH);
     put_offers(&w, keys, 3);
     say_last_words(&w, 4);
 }
 
-static void an_offer_in_place_of_the_value_is_heard_to_its_end(void **state)
+static void an_offer_in_place_of_the_value_is_heard_to_its_end(void **)
 {
     static const char *const keys[] = {"k2", "k3"};
     uint8_t bytes[512];
-    (void)state;
     struct writer w = neighbours_begin(&play, bytes, sizeof bytes, STORE_MESSAGE_ITEM);
     put_offers(&w, keys, 2);
     say_last_words(&w, 2);
 }
 
-static void a_question_of_repair_is_heard_to_its_end(void **state)
+static void a_question_of_repair_is_heard_to_its_end(void **)
 {
     static const char *const keys[] = {"k2"};
     uint8_t bytes[512];
-    (void)state;
     struct writer w = neighbours_begin(&play, bytes, sizeof bytes, STORE_MESSAGE_ASK);
     store_message_put_session(&w, &(struct store_message_session){.sequence = 1, .epoch = 1, .salt = 1});
     put_offers(&w, keys, 1);

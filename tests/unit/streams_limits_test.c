@@ -25,9 +25,8 @@ static struct outputs {
     size_t datagrams, bytes, closes, messages;
 } seen;
 
-static void on_output(struct neighbours *n, const struct hearsay_output *output)
+static void on_output(struct neighbours *, const struct hearsay_output *output)
 {
-    (void)n;
     seen.datagrams += output->type == HEARSAY_SEND_PACKET;
     seen.bytes += output->type == HEARSAY_SEND_STREAM ? output->bytes.size : 0;
     seen.closes += output->type == HEARSAY_CLOSE_STREAM;
@@ -40,10 +39,9 @@ static void put(const char *key, size_t size)
     assert_int_equal(hearsay_put(play.node, play.now, bytes_of_string(key), bytes_of(zeros, size), 0, 1, &ticket), HEARSAY_OK);
 }
 
-static int start(void **state)
+static int start(void **)
 {
     char key[16];
-    (void)state;
     neighbours_init(&play, on_output);
     play.options.personality = HEARSAY_MEMBERLIST;
     neighbours_start(&play);
@@ -60,9 +58,8 @@ static int start(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     return neighbours_stop(&play) ? 0 : -1;
 }
 
@@ -113,9 +110,8 @@ static void expect_bounded_datagrams(struct hearsay_bytes message)
     assert_in_range(seen.datagrams, 1, 20);
 }
 
-static void the_answer_to_a_frame_is_bounded(void **state)
+static void the_answer_to_a_frame_is_bounded(void **)
 {
-    (void)state;
     expect_bounded_frames(wanting(STORE_MESSAGE_FETCH, "large", 100));
     expect_bounded_frames(wanting(STORE_MESSAGE_ASK, "k200", 1000));
     expect_bounded_frames(lacking_all(2000));
@@ -124,9 +120,8 @@ static void the_answer_to_a_frame_is_bounded(void **state)
     expect_bounded_frames(writer_bytes(&w));
 }
 
-static void the_answer_to_a_datagram_is_bounded(void **state)
+static void the_answer_to_a_datagram_is_bounded(void **)
 {
-    (void)state;
     expect_bounded_datagrams(wanting(STORE_MESSAGE_ASK, "k1", 130));
     assert_int_equal(hearsay_counters(play.node)->drop_answer_limit, 0);
     expect_bounded_datagrams(lacking_all(270));
@@ -142,9 +137,8 @@ static void fetch_five_times(void)
     assert_int_equal(seen.bytes / MIB, 1);
 }
 
-static void requests_wait_until_the_host_has_sent(void **state)
+static void requests_wait_until_the_host_has_sent(void **)
 {
-    (void)state;
     fetch_five_times();
     hearsay_stream_unsent(play.node, play.now, stream, seen.bytes);
     neighbours_wait(&play, 1000000);
@@ -154,9 +148,8 @@ static void requests_wait_until_the_host_has_sent(void **state)
     assert_int_equal(seen.bytes / MIB, 5);
 }
 
-static void a_host_that_never_reports_gets_all_answers(void **state)
+static void a_host_that_never_reports_gets_all_answers(void **)
 {
-    (void)state;
     fetch_five_times();
     neighbours_wait(&play, 1000);
     assert_int_equal(seen.bytes / MIB, 5);
@@ -176,9 +169,8 @@ static void send_on_new_stream(struct hearsay_bytes bytes)
     neighbours_take(&play);
 }
 
-static void unfinished_messages_share_one_budget(void **state)
+static void unfinished_messages_share_one_budget(void **)
 {
-    (void)state;
     struct hearsay_bytes unfinished = bytes_of(long_message().data, 4 * MIB);
     for (unsigned i = 0; i < 30; i++) {
         send_on_new_stream(unfinished);
@@ -188,10 +180,9 @@ static void unfinished_messages_share_one_budget(void **state)
     expect_bounded_frames(wanting(STORE_MESSAGE_FETCH, "large", 1));
 }
 
-static void a_message_may_compress_at_any_ratio(void **state)
+static void a_message_may_compress_at_any_ratio(void **)
 {
     struct buffer packed = {.memory = &memory_system};
-    (void)state;
     assert_true(envelope_compress(long_message(), &packed));
     assert_in_range(packed.size, 1, sizeof zeros / 900);
     send_on_new_stream(buffer_bytes(&packed));
@@ -199,10 +190,9 @@ static void a_message_may_compress_at_any_ratio(void **state)
     buffer_deinit(&packed);
 }
 
-static void a_label_that_fills_the_packet_leaves_answers_bounded(void **state)
+static void a_label_that_fills_the_packet_leaves_answers_bounded(void **)
 {
     char label[256] = {0};
-    (void)state;
     memset(label, 'x', sizeof label - 1);
     neighbours_init(&play, on_output);
     play.options.label = label;
@@ -239,9 +229,8 @@ static struct hearsay_bytes many_queries(void)
     return writer_bytes(&w);
 }
 
-static void queries_beyond_the_bound_are_taken_when_they_come_again(void **state)
+static void queries_beyond_the_bound_are_taken_when_they_come_again(void **)
 {
-    (void)state;
     neighbours_init(&play, on_output);
     neighbours_start(&play);
     for (unsigned member = 2; member <= 9; member++) {

@@ -22,11 +22,10 @@ static bool contains(const char *networks, const struct hearsay_address *address
     return is_inside;
 }
 
-static void malformed_lists_are_refused(void **state)
+static void malformed_lists_are_refused(void **)
 {
     static const char *const wrong[] = {"",       ",",           "host",        "10.0.0.0/",   "10.0.0.0/33",         "::/129",
                                         "10.0/8", "10.0.0.1:80", "10.0.0.0/8,", "10.0.0.0/-1", "10.0.0.0/4294967304", "10.0.0.0/8 ::1"};
-    (void)state;
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         if (networks_read(wrong[i], NULL)) {
             fail_msg("'%s' is accepted", wrong[i]);
@@ -34,18 +33,16 @@ static void malformed_lists_are_refused(void **state)
     }
 }
 
-static void families_stay_apart_and_mapped_networks_are_ipv4(void **state)
+static void families_stay_apart_and_mapped_networks_are_ipv4(void **)
 {
     const struct hearsay_address four = {.size = 4, .bytes = {10, 1, 2, 3}}, six = {.size = 16, .bytes = {0xfd}};
-    (void)state;
     assert_false(contains("::/0", &four) || contains("0.0.0.0/0", &six) || contains("10.1.2.2", &four));
     assert_true(contains("fd00::/8,::ffff:10.1.0.0/112", &four) && contains("10.1.2.3,fd00::/8", &six) && contains("10.1.2.3", &four));
 }
 
-static void an_address_is_inside_if_it_differs_behind_the_prefix(void **state)
+static void an_address_is_inside_if_it_differs_behind_the_prefix(void **)
 {
     struct rng rng;
-    (void)state;
     rng_init(&rng, 1);
     for (unsigned round = 0; round < 20000; round++) {
         struct hearsay_address address = {.size = round % 2 == 0 ? 4 : 16};

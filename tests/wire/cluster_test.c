@@ -6,9 +6,8 @@
 
 #include "core/wire/message.h"
 
-static void headers_are_read_and_written_as_captured(void **state)
+static void headers_are_read_and_written_as_captured(void **)
 {
-    (void)state;
     const json_t *vectors = vector_load("tcp-cluster.json");
     assert_int_equal(json_array_size(vectors), 3);
     for (size_t i = 0; i < json_array_size(vectors); i++) {

@@ -112,12 +112,11 @@ static void compare_message(struct hearsay_bytes bytes, const struct repair_mess
     vector_expect_bytes(writer_bytes(&whole), bytes, "the message, written again");
 }
 
-static void a_reminder_follows_a_position_and_is_too_short_to_be_taken_for_one(void **state)
+static void a_reminder_follows_a_position_and_is_too_short_to_be_taken_for_one(void **)
 {
     static const uint8_t expected[REPAIR_REMINDER_BYTES] = {0, 0, 0, 0, 0, 0, 1, 2, 0, 0, 3, 4, 2};
     uint8_t body[REPAIR_POSITION_BYTES + REPAIR_REMINDER_BYTES];
     struct writer w = writer_of(body, sizeof body);
-    (void)state;
     repair_message_put_position(&w, &(struct repair_position){1, 7, 2, 0, bytes_of_string("n1")});
     repair_message_put_reminder(&w, &(struct repair_reminder){.ltime = 0x102, .id = 0x304, .lacks_answer = true});
     assert_memory_equal(body + w.size - sizeof expected, expected, sizeof expected);
@@ -134,9 +133,8 @@ static void a_reminder_follows_a_position_and_is_too_short_to_be_taken_for_one(v
     assert_true(reminder.ltime == 0x102 && reminder.id == 0x304 && reminder.lacks_answer && !reminder.lacks_ack);
 }
 
-static void every_kind_is_read_and_written_as_released(void **state)
+static void every_kind_is_read_and_written_as_released(void **)
 {
-    (void)state;
     struct buffer scratch[2] = {{.memory = &memory_system}, {.memory = &memory_system}};
     const json_t *vectors = vector_load("udp-repair.json");
     unsigned kinds = 0;

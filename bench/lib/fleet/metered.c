@@ -8,7 +8,6 @@
 
 #include <linux/futex.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <sys/syscall.h>
 #include <time.h>
 
@@ -117,9 +116,8 @@ int poll(struct pollfd *fds, nfds_t nfds, int timeout)
     }
 }
 
-int epoll_pwait(int epfd, struct epoll_event *events, int maxevents, int timeout, const sigset_t *ss)
+int epoll_pwait(int epfd, struct epoll_event *events, int maxevents, int timeout, const sigset_t *)
 {
-    (void)ss;
     if (self == NULL) {
         preload_poll(&(struct pollfd){.fd = epfd, .events = POLLIN}, 1, timeout);
         return preload_epoll(epfd, events, maxevents, 0);

@@ -29,9 +29,8 @@ int poll(struct pollfd *fds, nfds_t nfds, int timeout)
     return preload_poll(fds, nfds, timeout);
 }
 
-int epoll_pwait(int epfd, struct epoll_event *events, int maxevents, int timeout, const sigset_t *ss)
+int epoll_pwait(int epfd, struct epoll_event *events, int maxevents, int timeout, const sigset_t *)
 {
-    (void)ss;
     if (timeout > 0 && self == NULL) {
         preload_poll(&(struct pollfd){.fd = epfd, .events = POLLIN}, 1, timeout);
         timeout = 0;

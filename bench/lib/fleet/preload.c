@@ -13,9 +13,8 @@
 
 struct shared_clock *preload_clock;
 
-static void on_wake(int number)
+static void on_wake(int)
 {
-    (void)number;
 }
 
 __attribute__((constructor)) static void attach(void)
@@ -68,10 +67,9 @@ int clock_gettime(clockid_t clock_id, struct timespec *tp)
     return 0;
 }
 
-int gettimeofday(struct timeval *tv, void *tz)
+int gettimeofday(struct timeval *tv, void *)
 {
     struct timespec now;
-    (void)tz;
     clock_gettime(CLOCK_REALTIME, &now);
     *tv = (struct timeval){now.tv_sec, now.tv_nsec / 1000};
     return 0;
@@ -93,10 +91,9 @@ int epoll_wait(int epfd, struct epoll_event *events, int maxevents, int timeout)
 }
 
 /* The deadline is on the shared clock, which lags behind the kernel's. A real second takes its place. */
-int pthread_cond_timedwait(pthread_cond_t *cond, pthread_mutex_t *mutex, const struct timespec *abstime)
+int pthread_cond_timedwait(pthread_cond_t *cond, pthread_mutex_t *mutex, const struct timespec *)
 {
     struct timespec until;
-    (void)abstime;
     syscall(SYS_clock_gettime, CLOCK_MONOTONIC, &until);
     until.tv_sec++;
     return pthread_cond_clockwait(cond, mutex, CLOCK_MONOTONIC, &until);

@@ -135,9 +135,8 @@ static uid_t stand_in(void)
 }
 
 /* The agent may have thousands of descriptors. */
-static bool is_another(const void *context, pid_t process)
+static bool is_another(const void *, pid_t process)
 {
-    (void)context;
     return process != getpid();
 }
 

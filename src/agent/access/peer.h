@@ -6,7 +6,6 @@
 #ifndef HEARSAY_AGENT_PEER_H
 #define HEARSAY_AGENT_PEER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -24,9 +24,8 @@ void disk_queue_put(struct worker *queue, struct disk_job *job)
     worker_put(queue, &job->task);
 }
 
-static void run_nothing(void *task)
+static void run_nothing(void *)
 {
-    (void)task;
 }
 
 void disk_queue_warm(struct worker *queue)

@@ -7,7 +7,6 @@
 #include "agent/base/turn_clock.h"
 #include "driver/input_limit.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>

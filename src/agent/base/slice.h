@@ -6,7 +6,6 @@
 #ifndef HEARSAY_AGENT_BASE_SLICE_H
 #define HEARSAY_AGENT_BASE_SLICE_H
 
-#include <stdbool.h>
 #include <uv.h>
 
 #define SLICE_NS 3000000u

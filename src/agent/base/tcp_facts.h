@@ -5,7 +5,6 @@
 #ifndef HEARSAY_AGENT_TCP_FACTS_H
 #define HEARSAY_AGENT_TCP_FACTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* All zero if the kernel does not tell. */

@@ -12,9 +12,8 @@ static _Thread_local struct tree_walker {
     void *context;
 } tree_walker;
 
-static inline void tree_walk_step(const void *node, VISIT order, int depth)
+static inline void tree_walk_step(const void *node, VISIT order, int)
 {
-    (void)depth;
     if (order == postorder || order == leaf) { /* "postorder" is between the children */
         tree_walker.visit(tree_walker.context, *(void *const *)node);
     }

@@ -220,11 +220,10 @@ static void refuse_route(struct call *call, const struct route *other)
     }
 }
 
-static bool tolerates(struct call *call, const struct route *route, const char *parameter)
+static bool tolerates(struct call *call, const struct route *, const char *parameter)
 {
     const char *value = parameter + strcspn(parameter, "=");
     bool asks_nothing = strlen(value) <= 1 || strcmp(parameter, "ns=default") == 0 || strcmp(parameter, "partition=default") == 0;
-    (void)route;
     return parameter[0] == '/' || !explain(call, bytes_of(parameter, (size_t)(value - parameter)), asks_nothing);
 }
 

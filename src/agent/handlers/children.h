@@ -7,7 +7,6 @@
 #ifndef HEARSAY_AGENT_HANDLERS_CHILDREN_H
 #define HEARSAY_AGENT_HANDLERS_CHILDREN_H
 
-#include <stdbool.h>
 #include <uv.h>
 
 #define CHILD_FILES 7

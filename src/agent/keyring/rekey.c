@@ -50,10 +50,9 @@ static void conclude(struct rekey *r, bool has_all)
     agent_later(r->agent, is_done ? 0 : RETRY_MS, ask, r);
 }
 
-static void hear(struct agent *agent, struct query *query, const struct hearsay_event *event)
+static void hear(struct agent *, struct query *query, const struct hearsay_event *event)
 {
     struct rekey *r = (struct rekey *)query;
-    (void)agent;
     if (event->type == HEARSAY_QUERY_DONE) {
         conclude(r, r->answers >= event->members);
     } else if (event->type == HEARSAY_KEY_RESULT) {

@@ -6,7 +6,6 @@
 #ifndef HEARSAY_AGENT_STREAK_H
 #define HEARSAY_AGENT_STREAK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Begins with zeros. */

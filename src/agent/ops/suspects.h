@@ -7,7 +7,6 @@
 #ifndef HEARSAY_AGENT_OPS_SUSPECTS_H
 #define HEARSAY_AGENT_OPS_SUSPECTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct suspects_balance {

@@ -15,16 +15,14 @@ static struct {
     bool has_met_one;
 } book;
 
-static void forget_all(void *agent)
+static void forget_all(void *)
 {
-    (void)agent;
     places_deinit(&book.places);
     book.written_s = 0;
 }
 
-static void on_member(void *part, const struct hearsay_event *event)
+static void on_member(void *, const struct hearsay_event *event)
 {
-    (void)part;
     if (book.places.count > 0 && places_find(&book.places, event->member.name) != NULL) {
         places_remove(&book.places, event->member.name);
         book.has_met_one = true;
@@ -121,16 +119,14 @@ void missing_on_removal(void (*forget)(void *context, const char *name), void *c
     removed.context = context;
 }
 
-static void forget_removals(void *agent)
+static void forget_removals(void *)
 {
-    (void)agent;
     places_deinit(&removed.names);
     removed.is_listening = false;
 }
 
-static void on_return(void *part, const struct hearsay_event *event)
+static void on_return(void *, const struct hearsay_event *event)
 {
-    (void)part;
     places_remove(&removed.names, event->member.name);
 }
 

@@ -23,10 +23,9 @@ static void (*libuv_handler)(int number);
 static volatile sig_atomic_t sender, sender_session;
 
 /* libuv does not tell who sent a signal. Each script leads a session, so the sender's session names the script. */
-static void note_sender(int number, siginfo_t *signal, void *context)
+static void note_sender(int number, siginfo_t *signal, void *)
 {
     int former_errno = errno;
-    (void)context;
     sender = signal->si_pid;
     sender_session = signal->si_pid > 0 ? getsid(signal->si_pid) : 0;
     errno = former_errno;

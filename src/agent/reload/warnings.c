@@ -38,12 +38,10 @@ static void warn_of_exposure(struct config *config)
     }
 }
 
-static void warn_of_selector(void *context, const char *filter, const char *script)
+static void warn_of_selector(void *, const char *filter, const char *)
 {
     struct hearsay_bytes word = bytes_of_string(filter);
     struct watcher *watcher = watcher_is_selector(word) ? watcher_create(word) : NULL;
-    (void)context;
-    (void)script;
 
     if (watcher != NULL) {
         watcher_warn_of_typo(watcher);

@@ -88,9 +88,8 @@ static void on_started(void *part)
     }
 }
 
-static void on_state_changed(void *agent, const struct hearsay_event *event)
+static void on_state_changed(void *agent, const struct hearsay_event *)
 {
-    (void)event;
     update_mark(agent);
 }
 

@@ -10,10 +10,9 @@
 
 #include <time.h>
 
-uint64_t agent_unix_ms(const struct agent *agent)
+uint64_t agent_unix_ms(const struct agent *)
 {
     struct timespec now;
-    (void)agent;
     clock_gettime(CLOCK_REALTIME, &now);
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }

@@ -29,11 +29,10 @@ static void begin_services(struct agent *agent, struct listing *rows, struct tex
 }
 
 /* Debug lines stay here: they may quote what scripts printed. */
-static void write_log(void *unused, struct text *out)
+static void write_log(void *, struct text *out)
 {
     struct log_reader reader = {.least = LOG_INFO, .hides_scripts = true};
     uint64_t lost;
-    (void)unused;
     for (const char *line; (line = log_read(&reader, &lost)) != NULL;) {
         text_printf(out, "%s\n", line);
     }

@@ -16,12 +16,11 @@ struct detail {
     char from[HEARSAY_NAME_MAX + 1];
 };
 
-static void write_nodes(struct agent *agent, struct listing *rows, struct text *out)
+static void write_nodes(struct agent *, struct listing *rows, struct text *out)
 {
     enum face face = FACE_OF(rows);
     struct detail detail;
     const struct spread_node *n = &detail.node;
-    (void)agent;
 
     for (const char *name; (name = listing_next(rows, out, &detail)) != NULL;) {
         struct field hops =

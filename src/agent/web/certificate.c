@@ -50,10 +50,9 @@ static void check_expiry(void *part)
     }
 }
 
-static void on_file_changed(uv_fs_poll_t *watch, int status, const uv_stat_t *before, const uv_stat_t *now)
+static void on_file_changed(uv_fs_poll_t *watch, int status, const uv_stat_t *, const uv_stat_t *now)
 {
     struct certificate *c = watch->data;
-    (void)before;
     bool has_changed = status == 0 && (now->st_mtim.tv_sec != c->mtime.tv_sec || now->st_mtim.tv_nsec != c->mtime.tv_nsec);
     if (has_changed) {
         problem_begin(&not_loaded, c->path, "%s has changed, but the old certificate is still served.", c->path);

@@ -6,8 +6,6 @@
 #ifndef HEARSAY_CLI_CLOSED_STREAMS_H
 #define HEARSAY_CLI_CLOSED_STREAMS_H
 
-#include <stdbool.h>
-
 /* Fills the place of each closed stream. Reading it, writing it and opening it by a name such as /dev/stdin still fail. */
 void closed_streams_reserve(void);
 /* From now on, output to a closed stream is discarded, since a script that closes it only wants the exit code. */

@@ -6,7 +6,6 @@
 #ifndef HEARSAY_CLI_COLUMNS_H
 #define HEARSAY_CLI_COLUMNS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -7,8 +7,6 @@
 
 #include "common/text.h"
 
-#include <stdbool.h>
-
 #define WRAP_USUAL 80
 #define WRAP_WIDEST 100 /* longer lines are hard to read */
 

@@ -18,16 +18,14 @@ struct reply {
     uint8_t life[8];
 };
 
-static void on_ack(void *reply, struct hearsay_bytes from)
+static void on_ack(void *reply, struct hearsay_bytes)
 {
-    (void)from;
     ((struct reply *)reply)->is_acked = true;
 }
 
-static void on_answer(void *context, struct hearsay_bytes from, struct hearsay_bytes payload)
+static void on_answer(void *context, struct hearsay_bytes, struct hearsay_bytes payload)
 {
     struct reply *reply = context;
-    (void)from;
     reply->has_life = payload.size == sizeof reply->life;
     bytes_copy(reply->life, payload.data, reply->has_life ? payload.size : 0);
 }

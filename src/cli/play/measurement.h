@@ -11,8 +11,6 @@
 
 #include "common/text.h"
 
-#include <stdbool.h>
-
 /* Appends the answer. False with a line in error. */
 bool measurement_write(const char *request, struct text *out, char *error, size_t size);
 

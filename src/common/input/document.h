@@ -7,7 +7,6 @@
 #define HEARSAY_INPUT_DOCUMENT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct document {

@@ -5,7 +5,6 @@
 #ifndef HEARSAY_INPUT_SPAN_H
 #define HEARSAY_INPUT_SPAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* What a number without a unit means. SPAN_UNIT_NEEDED: only 0 may stand alone, as in Go. */

@@ -8,7 +8,6 @@
 #ifndef HEARSAY_BASE_BUCKET_H
 #define HEARSAY_BASE_BUCKET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A bucket usually holds the tokens that accrue in this time. A much smaller bucket would slow down even a short burst, and a much larger

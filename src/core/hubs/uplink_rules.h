@@ -14,7 +14,6 @@
 #ifndef HEARSAY_HUBS_UPLINK_RULES_H
 #define HEARSAY_HUBS_UPLINK_RULES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The pause between two attempts at one hub doubles at most this many times. With fewer doublings, all members would keep dialling a hub

@@ -142,9 +142,8 @@ static void send_entries(struct announcer *a, struct turn *turn, uint32_t slot, 
     }
 }
 
-static bool takes_items(const struct members *m, uint32_t slot, const void *context)
+static bool takes_items(const struct members *m, uint32_t slot, const void *)
 {
-    (void)context;
     const struct member *member = members_at(m, slot);
     return slot != m->self && member->state == MESSAGE_STATE_ALIVE && (abilities_of(member) & HEARSAY_CAN_ITEMS) != 0;
 }

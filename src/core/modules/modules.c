@@ -11,9 +11,8 @@ size_t modules_node_size(void)
     return sizeof(struct whole_node);
 }
 
-const char *modules_missing_option(const struct hearsay_options *options)
+const char *modules_missing_option(const struct hearsay_options *)
 {
-    (void)options;
     return NULL;
 }
 

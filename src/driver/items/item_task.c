@@ -152,9 +152,8 @@ void item_report_failure(struct item_host *h, const struct manifest *m, uint32_t
 
 /* ---- tasks ---- */
 
-static void run_nothing(void *task)
+static void run_nothing(void *)
 {
-    (void)task;
 }
 
 struct item_task *item_task_create(struct item_host *h, const struct item_record *r, size_t size, void (*work)(void *),

@@ -6,7 +6,6 @@
 #ifndef HEARSAY_DRIVER_LONE_DATE_H
 #define HEARSAY_DRIVER_LONE_DATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define LONE_DATE_TOLERANCE_MS 5000

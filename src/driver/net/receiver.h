@@ -6,7 +6,6 @@
 #ifndef HEARSAY_DRIVER_RECEIVER_H
 #define HEARSAY_DRIVER_RECEIVER_H
 
-#include <stdbool.h>
 #include <uv.h>
 
 struct receiver {

@@ -118,15 +118,13 @@ static bool look_alike(const struct stat *a, const struct stat *b)
 }
 
 /* The common case. It does not ask for timestamps, because newer Linux kernels would then update the inode with each commit. */
-static bool is_plainly_in_place(const struct store_files *files, const struct held_file *file)
+static bool is_plainly_in_place([[maybe_unused]] const struct store_files *files, [[maybe_unused]] const struct held_file *file)
 {
 #if defined(STATX_INO) && !defined(HEARSAY_POSIX)
     struct statx named;
     return statx(files->parent, file->path.data, 0, STATX_INO, &named) == 0 && named.stx_ino == file->at_start.st_ino &&
            makedev(named.stx_dev_major, named.stx_dev_minor) == file->at_start.st_dev;
 #else
-    (void)files;
-    (void)file;
     return false;
 #endif
 }

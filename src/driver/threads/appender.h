@@ -6,7 +6,6 @@
 #ifndef HEARSAY_DRIVER_APPENDER_H
 #define HEARSAY_DRIVER_APPENDER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct appender;

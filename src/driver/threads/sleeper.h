@@ -10,7 +10,6 @@
 #define HEARSAY_DRIVER_SLEEPER_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

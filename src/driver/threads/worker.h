@@ -6,7 +6,6 @@
 #ifndef HEARSAY_DRIVER_WORKER_H
 #define HEARSAY_DRIVER_WORKER_H
 
-#include <stdbool.h>
 #include <uv.h>
 
 struct worker_task {

@@ -6,7 +6,6 @@
 #ifndef HEARSAY_SIM_INVARIANTS_H
 #define HEARSAY_SIM_INVARIANTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct hearsay_node;

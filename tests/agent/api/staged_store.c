@@ -12,11 +12,10 @@
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's name */
 enum hearsay_completeness __wrap_hearsay_store_completeness(const struct hearsay_node *node);
 
-enum hearsay_completeness __wrap_hearsay_store_completeness(const struct hearsay_node *node)
+enum hearsay_completeness __wrap_hearsay_store_completeness(const struct hearsay_node *)
 {
     const char *number = getenv("COMPLETENESS");
     const char *file = getenv("COMPLETE_IF");
-    (void)node;
     if (file != NULL && access(file, F_OK) == 0) {
         return HEARSAY_STORE_COMPLETE;
     }

@@ -359,33 +359,29 @@ static void try_orders(size_t count, enum keys keys, uint64_t orders)
     }
 }
 
-static void two_rivals(void **state)
+static void two_rivals(void **)
 {
-    (void)state;
     for (enum keys keys = RANDOM; keys <= THE_SAME; keys++) {
         try_orders(2, keys, 1000);
     }
 }
 
-static void several_rivals(void **state)
+static void several_rivals(void **)
 {
-    (void)state;
     for (enum keys keys = RANDOM; keys <= THE_SAME; keys++) {
         try_orders(3, keys, 300);
         try_orders(5, keys, 200);
     }
 }
 
-static void more_rivals_than_a_keyring_holds(void **state)
+static void more_rivals_than_a_keyring_holds(void **)
 {
-    (void)state;
     try_orders(COMMANDS_MAX, RANDOM, 50);
     try_orders(COMMANDS_MAX, GIVEN, 50);
 }
 
-static void rotations_beside_a_failed_member_leave_room(void **state)
+static void rotations_beside_a_failed_member_leave_room(void **)
 {
-    (void)state;
     set_up(1);
     w.has_failed_member = true;
     for (int key = 0; key < KEYS - 1; key++) {
@@ -467,9 +463,8 @@ static void try_each_step(struct change change)
     assert_true(w.steps < STEPS_MAX); /* so no step was left out */
 }
 
-static void messages_are_true_if_a_member_comes(void **state)
+static void messages_are_true_if_a_member_comes(void **)
 {
-    (void)state;
     const uint32_t old = 1u << OLD_KEY, new = 1u << NEW_KEY, lowest = 1, highest = 1u << (KEYS - 1);
     const struct member newcomers[] = {{old, OLD_KEY, RUNNING},           {old | new, OLD_KEY, RUNNING},
                                        {old | new, NEW_KEY, RUNNING},     {old | lowest, OLD_KEY, RUNNING},
@@ -481,18 +476,16 @@ static void messages_are_true_if_a_member_comes(void **state)
     }
 }
 
-static void messages_are_true_if_a_member_goes(void **state)
+static void messages_are_true_if_a_member_goes(void **)
 {
-    (void)state;
     for (unsigned silent_steps = 0; silent_steps <= STEPS_MAX; silent_steps++) {
         try_each_step((struct change){.after.presence = FAILED, .silent_steps = silent_steps});
         try_each_step((struct change){.after.presence = ABSENT, .silent_steps = silent_steps});
     }
 }
 
-static void a_rival_that_was_seen_is_blamed_alone(void **state)
+static void a_rival_that_was_seen_is_blamed_alone(void **)
 {
-    (void)state;
     set_up(1);
     start(&w.hosts[0], NEW_KEY, false);
     for (size_t i = 0; i < MEMBERS; i++) { /* the first list */
@@ -508,9 +501,8 @@ static void a_rival_that_was_seen_is_blamed_alone(void **state)
 
 /* Keys that were all installed beforehand do not announce their rotations, so the rivals meet only after their switches. A removal then
  * stalls between two members while both rivals switch. */
-static void three_rivals_with_installed_keys_can_split_the_cluster(void **state)
+static void three_rivals_with_installed_keys_can_split_the_cluster(void **)
 {
-    (void)state;
     const char *fault = NULL;
     for (uint64_t seed = FIRST_SPLIT; seed < FIRST_SPLIT + 20000 && fault == NULL; seed++) {
         set_up(seed);

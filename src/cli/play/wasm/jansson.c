@@ -91,9 +91,8 @@ static json_t *read_value(char **at, int depth)
     }
 }
 
-json_t *json_loads(const char *text, size_t flags, json_error_t *why)
+json_t *json_loads(const char *text, size_t, json_error_t *why)
 {
-    (void)flags;
     if (why != NULL) {
         *why = (json_error_t){.line = 1, .column = 1, .text = "it is nested too deeply"};
     }

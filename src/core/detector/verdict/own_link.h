@@ -14,7 +14,6 @@
 #ifndef HEARSAY_DETECTOR_OWN_LINK_H
 #define HEARSAY_DETECTOR_OWN_LINK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A successful test of our own link also covers the pings that follow within this time. With much less, each ping would need its own test;

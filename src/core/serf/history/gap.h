@@ -7,7 +7,6 @@
 #ifndef HEARSAY_SERF_GAP_H
 #define HEARSAY_SERF_GAP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A search asks up to this many members before it gives up a message; it is a multiple of 64. With far fewer, it would often miss the only

@@ -14,7 +14,6 @@
 #ifndef HEARSAY_SERF_HISTORY_RULES_H
 #define HEARSAY_SERF_HISTORY_RULES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Above this many senders the oldest are forgotten, so that many short-lived processes cannot fill the memory. With far fewer, a node could
