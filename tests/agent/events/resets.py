@@ -35,8 +35,8 @@ class Host(Agent):
             self.run("event", name)
 
     def boot(self) -> None:
-        """Returns when the agent answers, or has been reset already."""
-        words = ["strace", "-D", "-f", "-q", "-y", "-o", self.trace, "--trace=openat,write,fdatasync,dup2,dup3", sys.argv[1], "agent", *self.flags]
+        """Returns when the agent answers, or has been reset already. The trace has only finished calls: a kill can prevent a write."""
+        words = ["strace", "-D", "-f", "-q", "-y", "-z", "-o", self.trace, "--trace=openat,write,fdatasync,dup2,dup3", sys.argv[1], "agent", *self.flags]
         self.process = self.stage.spawn(self.log, words, {"ASAN_OPTIONS": "detect_leaks=0"})
         within("it has started", lambda: not self.runs() or self.call("info").returncode == 0)
 
@@ -47,13 +47,14 @@ class Host(Agent):
         assert re.search(r"handlers\.lock.*O_DSYNC", trace)
 
         unsynced, output = {"events.journal": 0, "handlers.lock": 0}, {}
-        for pid, call, fd, name, rest in re.findall(r"^(\d+) +(\w+)\((\d+)<[^>]*/(events\.journal|handlers\.lock)>(.*)", trace, re.M):
+        calls = re.findall(r"^(\d+) +(\w+)\((\d+)<[^>]*/(events\.journal|handlers\.lock)(\.new)?>.* = (\d+)", trace, re.M)
+        for pid, call, fd, name, is_replacement, result in calls:
             if call.startswith("dup"):
                 output[pid] = fd
             elif call == "fdatasync" or output.get(pid) == SYNCED_NOTES:
                 unsynced[name] = 0
-            else:
-                unsynced[name] += int(re.findall(r", (\d+)(?:\)| <unfinished)", rest)[-1])
+            elif not is_replacement:
+                unsynced[name] += int(result)
 
         for name, size in unsynced.items():
             os.truncate(self.data / name, max(0, (self.data / name).stat().st_size - size))
