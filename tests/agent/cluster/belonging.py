@@ -106,6 +106,11 @@ def status_of(agent: Agent, name: str) -> str:
     return next((line.split()[2] for line in agent.run("members").splitlines() if line.split()[0] == name), "")
 
 
+def await_meeting(seed: Agent, joiner: Agent) -> None:
+    """The seed lists the joiner first, which ignores all queries from before it has read the seed's answer."""
+    within("they meet", lambda: status_of(seed, joiner.name) == status_of(joiner, seed.name) == "alive")
+
+
 def other_networks_are_refused_and_counted(stage: Stage) -> None:
     a = Agent(stage, "a", 1, "--allowed-network", "fd00::/8", "--allowed-network", f"{NET}.0/30").start()
     b, c = Agent(stage, "b", 2, "--retry-join", a.ip).start(), Agent(stage, "c", 4).start()
@@ -174,7 +179,7 @@ def an_evicted_member_stays_out_until_it_restarts(stage: Stage) -> None:
 def an_evicted_member_is_replaced_under_its_name(stage: Stage) -> None:
     a = Agent(stage, "a", 1).start()
     old = Agent(stage, "b", 2, "--retry-join", a.ip, "--retry-interval", "200ms").start()
-    within("they meet", lambda: status_of(a, "b") == "alive")
+    await_meeting(a, old)
     a.run("evict", "b")
     new = Agent(stage, "b", 3, "--retry-join", a.ip).start()
     within("the new one has the name", lambda: f"{new.ip}:7946" in a.run("members", "--status", "alive"))
@@ -188,7 +193,7 @@ def an_evicted_member_is_replaced_under_its_name(stage: Stage) -> None:
 def evict_says_why_it_cannot(stage: Stage) -> None:
     a = Agent(stage, "a", 1).start()
     b = Agent(stage, "b", 2, "--join", a.ip, *([] if OLD else ["--set", "evictable=0"])).start(OLD)
-    within("they meet", lambda: status_of(a, "b") == "alive")
+    await_meeting(a, b)
     for name, reason in (("c", "no member is called c"), ("b", "b cannot be evicted; stop it on its host")):
         refused = a.call("evict", name)
         assert refused.returncode == 1 and reason in refused.stderr, refused
