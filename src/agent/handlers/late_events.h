@@ -7,9 +7,11 @@
 #ifndef HEARSAY_AGENT_HANDLERS_LATE_EVENTS_H
 #define HEARSAY_AGENT_HANDLERS_LATE_EVENTS_H
 
-#include "driver/storage/event_journal.h"
+#include "agent/handlers/validation.h"
 
-constexpr uint64_t LATE_READER = EVENT_JOURNAL_READER_FIRST + 3;
+/* Validation keeps only large events, so the two can share a reader. An agent drops the events of a reader that it does not know, so a
+ * new one would lose them in a rollback after a crash. */
+constexpr uint64_t LATE_READER = VALIDATION_READER;
 constexpr uint32_t LATE_EVENTS_MAX = 4096; /* so many end the wait */
 
 struct late_events {

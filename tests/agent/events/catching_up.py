@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: MIT
 #
 # A host that was down or cut off runs its handlers with the new values, and in the order of sending. catching_up.py PROGRAM [TEST…]
+# HEARSAY_LAST may name the program of the last release.
+import os
 import re
 import shutil
 import signal
@@ -82,16 +84,26 @@ def a_stop_runs_the_events_that_wait(stage: Stage) -> None:
     assert got(stage) == releases
 
 
-def the_events_that_wait_survive_a_crash(stage: Stage) -> None:
+def crash_while_events_wait(stage: Stage) -> list[str]:
     a, b, c = cluster(stage)
     releases = miss_releases(stage, a, b, c)
     a.run("event", "deploy", "own")  # it returns when the journal is written
     for agent in a, b, c:
         agent.stop(signal.SIGKILL)
+    return releases
 
+
+def the_events_that_wait_survive_a_crash(stage: Stage) -> None:
+    releases = crash_while_events_wait(stage)
     returning(stage).start()
     within("the last has run", lambda: "own" in got(stage))
     assert list(dict.fromkeys(filter(None, got(stage)))) == [*releases, "own"], got(stage)  # on a busy machine, the crash may hit a script
+
+
+def the_last_release_runs_them_after_a_crash(stage: Stage) -> None:
+    releases = crash_while_events_wait(stage)
+    returning(stage).start(os.environ["HEARSAY_LAST"])
+    within("all have run", lambda: {*releases, "own"} <= set(got(stage)))
 
 
 def a_stored_journal_has_its_events_run_once_and_in_order(stage: Stage) -> None:
@@ -162,4 +174,5 @@ play_side_by_side([
     missed_events_run_in_the_order_of_sending, a_stop_runs_the_events_that_wait, the_events_that_wait_survive_a_crash,
     a_stored_journal_has_its_events_run_once_and_in_order, a_stream_that_resumes_meanwhile_gets_each_once,
     the_handler_of_a_host_that_was_cut_off_finds_the_write, a_host_that_has_just_reconnected_holds_a_fresh_event,
-    so_does_a_host_that_was_frozen])
+    so_does_a_host_that_was_frozen,
+    *[the_last_release_runs_them_after_a_crash] * ("HEARSAY_LAST" in os.environ)])
