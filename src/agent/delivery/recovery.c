@@ -71,7 +71,8 @@ uint64_t recovery_end_ms(struct recovery *r)
     }
 
     uint64_t now = uv_now(r->agent->loop);
-    if (r->score_read_at != now) { /* once for a burst of events, because the statistics walk over all members */
+    bool can_score_fall = r->probe_interval_ms != 0; /* only an answered probe lowers it */
+    if (can_score_fall && r->score_read_at != now) { /* once for a burst of events, because the statistics walk over all members */
         r->score_read_at = now;
         r->score = agent_stats(r->agent).health_score;
     }

@@ -169,10 +169,26 @@ def so_does_a_host_that_was_frozen(stage: Stage) -> None:
     assert float(ran_at) - thawed_at > 0.9
 
 
+def a_host_that_does_not_probe_holds_no_fresh_event(stage: Stage) -> None:
+    """It has refuted its leave, and no probe will ever lower its health score again."""
+    b = Agent(stage, "b", 2).start()
+    a = returning(stage, "--join", b.ip, "--set", "probe_interval_ms=0", script="date +%s.%N").start()
+    a.stop(signal.SIGINT)
+    a.start()
+    within("a is back", lambda: health_score(a) > 0 and b.run("members").count("alive") == a.run("members").count("alive") == 2)
+
+    def delay_s(count: int) -> float:
+        sent_at = time.time()
+        b.run("event", "deploy")
+        return float(within("the handler has run", lambda: got(stage)[count:])[0]) - sent_at
+
+    assert any(delay_s(count) < 0.9 for count in range(10))  # a busy machine may delay some
+
+
 enter(FIREWALL)
 play_side_by_side([
     missed_events_run_in_the_order_of_sending, a_stop_runs_the_events_that_wait, the_events_that_wait_survive_a_crash,
     a_stored_journal_has_its_events_run_once_and_in_order, a_stream_that_resumes_meanwhile_gets_each_once,
     the_handler_of_a_host_that_was_cut_off_finds_the_write, a_host_that_has_just_reconnected_holds_a_fresh_event,
-    so_does_a_host_that_was_frozen,
+    so_does_a_host_that_was_frozen, a_host_that_does_not_probe_holds_no_fresh_event,
     *[the_last_release_runs_them_after_a_crash] * ("HEARSAY_LAST" in os.environ)])
