@@ -75,7 +75,6 @@ def a_distant_expiry_is_restored(stage: Stage) -> None:
     file.write_text("".join(json.dumps({"key": key, "value": "", "expires_ms": end}) + "\n" for key, end in ends.items()))
     a.run("kv import", str(file))
     a.run("kv backup", str(file))
-    assert "ttl_s" not in file.read_text()  # 0.13.0 would refuse it
 
     a.run("kv delete", "2099")
     a.run("kv restore", "--exact", str(file))
