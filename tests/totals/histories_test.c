@@ -387,6 +387,35 @@ STORY(the_gauge_of_a_forgotten_member_goes_unless_it_still_runs)
     stop_counting(c);
 }
 
+/* All crash, and only some return. So nobody has seen the others fail, or will ever reap them. */
+STORY(the_gauges_of_members_that_nobody_remembers_go)
+{
+    start_counting(c, true);
+    for (unsigned i = 0; i < NODES; i++) {
+        expect(c, set_load(i, 5) == HEARSAY_OK, "n%u sets it", i + 1);
+    }
+    pass(c, seconds(3), false);
+    stop_counting(c);
+
+    for (unsigned i = 0; i < 2; i++) {
+        restart(c, n(i + 1));
+        begin_life(c, i);
+    }
+    join(c, n2, n1);
+    expect(c, set_load(1, 7) == HEARSAY_OK, "n2 sets it again");
+    pass(c, seconds(60), false);
+
+    struct hearsay_store_stats stats;
+    hearsay_get_store_stats(processes[0].host->node, &stats);
+    expect(c, stats.entries == NODES - 1, "the absent members get time to show up");
+
+    pass(c, seconds(550), false);
+    hearsay_get_store_stats(processes[0].host->node, &stats);
+    expect(c, stats.entries == 1 && total_at(c, 0, TOTAL_GAUGE, "load").total == 7, "only the living member's entry stays");
+    expect(c, processes[1].writes < NODES, "nobody has deleted that one");
+    stop_counting(c);
+}
+
 STORY(each_number_reads_back_and_other_texts_are_refused)
 {
     rng_init(&chance, story_seed(c));

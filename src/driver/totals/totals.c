@@ -13,6 +13,7 @@
 
 constexpr uint32_t TOTALS_INTERVAL_MAX_MS = 1000;
 constexpr uint64_t TOTALS_SPREAD_US = 1000000; /* a younger write may not have reached anybody yet */
+constexpr uint64_t TOTALS_MEET_US = 600000000; /* so long after its start, a node knows the members that still run */
 
 void totals_init(struct totals *t, struct totals_host host, const struct hearsay_options *options, uint64_t life)
 {
@@ -149,7 +150,7 @@ static bool is_abandoned(struct totals *t, struct hearsay_bytes key)
     if (bytes_equal(owner, bytes_of_string(t->owners[TOTAL_GAUGE]))) {
         return find_share(t, TOTAL_GAUGE, name) == nullptr;
     }
-    return t->has_reaped && totals_status_of(t->host.node, owner) == HEARSAY_NONE;
+    return t->sweeps_unknown && totals_status_of(t->host.node, owner) == HEARSAY_NONE;
 }
 
 /* Deletes the gauges that nobody holds. A joining node must wait, because a former process may still run under its name. */
@@ -175,13 +176,27 @@ static bool sweep_gauges(struct totals *t)
         t->sweep_writes = ++writes;
     }
 
-    t->must_sweep = t->has_reaped = false;
+    t->must_sweep = t->sweeps_unknown = false;
     return writes > 0;
 }
 
 uint64_t totals_deadline(const struct totals *t)
 {
-    return t->shares.is_due && t->shares.closed == HEARSAY_OK ? t->write_at : UINT64_MAX;
+    if (t->shares.closed != HEARSAY_OK) {
+        return UINT64_MAX;
+    }
+    return t->shares.is_due ? t->write_at : t->all_met_at;
+}
+
+/* A member that crashed before this node began may never be reaped here, such as this node itself under a former name. */
+static void plan_late_sweep(struct totals *t, uint64_t now)
+{
+    if (t->all_met_at == 0) {
+        t->all_met_at = now + TOTALS_MEET_US;
+    } else if (now >= t->all_met_at) {
+        t->all_met_at = UINT64_MAX;
+        t->sweeps_unknown = t->must_sweep = true;
+    }
 }
 
 void totals_tick(struct totals *t, uint64_t now)
@@ -194,6 +209,7 @@ void totals_tick(struct totals *t, uint64_t now)
     t->shares.is_due = false;
     unlock_shares(t);
 
+    plan_late_sweep(t, now);
     bool has_swept = sweep_gauges(t);
     if (write_changed(t, now) || has_swept) {
         t->write_at = now + (uint64_t)(t->interval_ms < TOTALS_INTERVAL_MAX_MS ? t->interval_ms : TOTALS_INTERVAL_MAX_MS) * 1000;
@@ -400,7 +416,7 @@ bool totals_on_event(struct totals *t, const struct hearsay_event *event)
         follow_changes(t);
         break;
     case HEARSAY_MEMBER_REAP:
-        t->has_reaped = t->must_sweep = t->shares.is_due = true;
+        t->sweeps_unknown = t->must_sweep = t->shares.is_due = true;
         break;
     case HEARSAY_STATE_CHANGED:
         if (event->number >= HEARSAY_STATE_LEAVING) {

@@ -41,14 +41,15 @@ struct totals {
     struct kept_sum *kept_sums;           /* of sum.c; nullptr before the first read */
 
     bool must_sweep;                     /* the store may have gauges that nobody holds any more */
-    bool has_reaped;                     /* so those of unknown members are among them */
+    bool sweeps_unknown;                 /* those of unknown members are among them */
+    uint64_t all_met_at;                 /* when to sweep those without a reap; 0 before the first tick, UINT64_MAX afterwards */
     uint32_t sweep_ticket, sweep_writes; /* the last sweep's deletes have so many tickets from this one on */
 };
 
 void totals_init(struct totals *t, struct totals_host host, const struct hearsay_options *options, uint64_t life);
 void totals_deinit(struct totals *t);
 
-/* UINT64_MAX if there is nothing to write. */
+/* UINT64_MAX if there is nothing to do. */
 uint64_t totals_deadline(const struct totals *t);
 void totals_tick(struct totals *t, uint64_t now);
 /* Returns true if the event ends one of our writes, and so does not concern the program. */
