@@ -64,6 +64,17 @@ def a_gauge_counts_the_living(stage):
     all_have(LOAD, -1, a, b)
 
 
+def a_stop_hands_over_the_deletes_of_its_gauges(stage):
+    """The next process may be unable to delete them: it has no store, or is of a release without gauges."""
+    a = start(stage, 1)
+    b = start(stage, 2)
+    meet(a, b)
+    b.run("gauge set", "load", "5")
+    all_have(LOAD, 5, a)
+    b.stop()
+    assert "_gauge/" not in a.run("kv list")
+
+
 def bad_input_changes_nothing(stage):
     a = start(stage)
     call(a, "POST", HITS, b"\xef\xbb\xbf7\r\n")
@@ -127,5 +138,6 @@ def a_token_needs_the_rights_of_the_keys(stage):
 
 
 play_side_by_side([workers_lose_no_count_in_a_rolling_restart, a_lone_agent_keeps_its_counts_on_disk_but_not_its_gauges,
-                   a_gauge_counts_the_living, bad_input_changes_nothing, a_full_store_refuses_a_new_name_at_once,
-                   a_read_says_that_the_store_is_incomplete, a_token_needs_the_rights_of_the_keys])
+                   a_gauge_counts_the_living, a_stop_hands_over_the_deletes_of_its_gauges, bad_input_changes_nothing,
+                   a_full_store_refuses_a_new_name_at_once, a_read_says_that_the_store_is_incomplete,
+                   a_token_needs_the_rights_of_the_keys])

@@ -41,7 +41,7 @@ static hearsay_err write_entry(void *context, const struct totals_write *w, uint
 {
     struct process *p = context;
     p->writes++;
-    return w->value.data == nullptr ? hearsay_delete(p->host->node, host_now(p->host), w->key, 1, ticket)
+    return w->value.data == nullptr ? hearsay_delete(p->host->node, host_now(p->host), w->key, w->copies, ticket)
                                     : hearsay_put(p->host->node, host_now(p->host), w->key, w->value, w->ttl_ms, w->copies, ticket);
 }
 

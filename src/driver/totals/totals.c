@@ -154,7 +154,7 @@ static bool is_abandoned(struct totals *t, struct hearsay_bytes key)
 }
 
 /* Deletes the gauges that nobody holds. A joining node must wait, because a former process may still run under its name. */
-static bool sweep_gauges(struct totals *t)
+static bool sweep_gauges(struct totals *t, uint32_t copies)
 {
     if (!t->must_sweep || hearsay_check_action(t->host.node, HEARSAY_ACTION_DENY) != HEARSAY_OK) {
         return false;
@@ -168,12 +168,12 @@ static bool sweep_gauges(struct totals *t)
         if (!is_abandoned(t, after)) {
             continue;
         }
-        if (t->host.write(t->host.context, &(struct totals_write){.key = after}, &ticket) != HEARSAY_OK) {
+        if (t->host.write(t->host.context, &(struct totals_write){.key = after, .copies = copies}, &ticket) != HEARSAY_OK) {
             t->shares.is_due = true;
             return true;
         }
         t->sweep_ticket = ticket - writes;
-        t->sweep_writes = ++writes;
+        t->sweeping = t->sweep_writes = ++writes;
     }
 
     t->must_sweep = t->sweeps_unknown = false;
@@ -210,7 +210,7 @@ void totals_tick(struct totals *t, uint64_t now)
     unlock_shares(t);
 
     plan_late_sweep(t, now);
-    bool has_swept = sweep_gauges(t);
+    bool has_swept = sweep_gauges(t, 1);
     if (write_changed(t, now) || has_swept) {
         t->write_at = now + (uint64_t)(t->interval_ms < TOTALS_INTERVAL_MAX_MS ? t->interval_ms : TOTALS_INTERVAL_MAX_MS) * 1000;
     }
@@ -260,7 +260,7 @@ bool totals_close(struct totals *t, uint64_t now, uint32_t copies)
             (void)write_share(t, now, share, copies);
         }
     }
-    return sweep_gauges(t) || t->writing > 0;
+    return sweep_gauges(t, copies) || t->writing > 0;
 }
 
 bool totals_has_unwritten(struct totals *t)
@@ -379,7 +379,8 @@ static void end_write(struct totals *t, struct share *share, bool is_stored)
 
 static bool take_write_done(struct totals *t, const struct hearsay_event *done)
 {
-    if (done->ticket - t->sweep_ticket < t->sweep_writes) {
+    if (t->sweeping > 0 && done->ticket - t->sweep_ticket < t->sweep_writes) {
+        t->sweeping--;
         if (!done->is_ok) {
             t->must_sweep = t->shares.is_due = true;
         }

@@ -44,6 +44,7 @@ struct totals {
     bool sweeps_unknown;                 /* those of unknown members are among them */
     uint64_t all_met_at;                 /* when to sweep those without a reap; 0 before the first tick, UINT64_MAX afterwards */
     uint32_t sweep_ticket, sweep_writes; /* the last sweep's deletes have so many tickets from this one on */
+    uint32_t sweeping;                   /* so many of them have not ended */
 };
 
 void totals_init(struct totals *t, struct totals_host host, const struct hearsay_options *options, uint64_t life);
@@ -57,7 +58,7 @@ bool totals_on_event(struct totals *t, const struct hearsay_event *event);
 /* As shares_change, but it writes a new share at once, so that the caller hears of a refusal. No other thread may count in this name. */
 [[nodiscard]] hearsay_err totals_change(struct totals *t, uint64_t now, const struct total_change *change);
 /* Before a leave or a stop: refuses further changes, writes the counters, and deletes the gauges. Returns whether it has written.
- * A stop hands nothing over by itself, so its host asks for two copies, and waits until `writing` is 0. */
+ * A stop hands nothing over by itself, so its host asks for two copies, and waits until `writing` and `sweeping` are 0. */
 bool totals_close(struct totals *t, uint64_t now, uint32_t copies);
 /* After totals_close: are there counts that the store has not taken? */
 bool totals_has_unwritten(struct totals *t);

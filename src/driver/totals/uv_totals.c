@@ -10,7 +10,7 @@
 
 static hearsay_err write_entry(void *uv, const struct totals_write *w, uint32_t *ticket)
 {
-    return w->value.data == nullptr ? hearsay_uv_delete(uv, w->key, 1, ticket)
+    return w->value.data == nullptr ? hearsay_uv_delete(uv, w->key, w->copies, ticket)
                                     : hearsay_uv_put(uv, w->key, w->value, w->ttl_ms, w->copies, ticket);
 }
 
