@@ -75,6 +75,41 @@ def a_stop_hands_over_the_deletes_of_its_gauges(stage):
     assert "_gauge/" not in a.run("kv list")
 
 
+def the_stored_shares_of_0_15_0_are_understood(stage):
+    a = start(stage, 1)
+    a.run("kv restore", f"{sys.path[0]}/samples/shares.backup")
+    assert call(a, "GET", HITS) == {"total": 10, "shares": 2, "least": -2, "most": 12, "complete": True}
+    assert call(a, "POST", HITS)["total"] == 11
+
+    assert call(a, "GET", LOAD)["shares"] == 0, "one is of a former process, and one of an unknown member"
+    within("it deletes its own old gauge", lambda: "_gauge/load/n1" not in a.run("kv list"))
+    assert "_gauge/load/n2" in a.run("kv list")
+
+
+def a_restore_or_a_delete_sets_counters_back_but_not_gauges(stage):
+    a, b = agents = [start(stage, number) for number in (1, 2)]
+    meet(*agents)
+
+    def count(number, hits):
+        call(b, "POST", HITS, str(number))
+        call(b, "PUT", LOAD, str(number))
+        all_have(HITS, hits, a)
+        all_have(LOAD, number, a)
+
+    count(5, 5)
+    a.run("kv backup", str(stage.work / "backup"))
+    count(30, 35)
+
+    a.run("kv restore", "--exact", str(stage.work / "backup"))
+    all_have(HITS, 5, *agents)
+    all_have(LOAD, 30, *agents)
+
+    a.run("kv delete", "--prefix", "_")
+    all_have(HITS, 0, *agents)
+    all_have(LOAD, 30, *agents)
+    assert call(b, "POST", HITS)["total"] == 1
+
+
 def bad_input_changes_nothing(stage):
     a = start(stage)
     call(a, "POST", HITS, b"\xef\xbb\xbf7\r\n")
@@ -138,6 +173,7 @@ def a_token_needs_the_rights_of_the_keys(stage):
 
 
 play_side_by_side([workers_lose_no_count_in_a_rolling_restart, a_lone_agent_keeps_its_counts_on_disk_but_not_its_gauges,
-                   a_gauge_counts_the_living, a_stop_hands_over_the_deletes_of_its_gauges, bad_input_changes_nothing,
+                   a_gauge_counts_the_living, a_stop_hands_over_the_deletes_of_its_gauges, the_stored_shares_of_0_15_0_are_understood,
+                   a_restore_or_a_delete_sets_counters_back_but_not_gauges, bad_input_changes_nothing,
                    a_full_store_refuses_a_new_name_at_once, a_read_says_that_the_store_is_incomplete,
                    a_token_needs_the_rights_of_the_keys])
