@@ -60,7 +60,7 @@ const char *problem_silence(const json_t *answer, const json_t *member, char out
     if (json_integer_value(json_object_get(member, "last_answer_ms")) > 0) {
         line_say(&line, "; its last answer came %s ago.", problem_age(answer, member, "last_answer_ms", age));
     } else {
-        line_say(&line, ", or its release keeps no list of problems.");
+        line_say(&line, ".");
     }
     return out;
 }

@@ -81,13 +81,12 @@ static void read_removals(struct evidence *e, uint32_t observer, const json_t *l
 
 static void read_notes(struct evidence *e, uint32_t observer, enum cause cause, const json_t *list, int64_t written_ms)
 {
-    enum fact_kind kind = cause == CAUSE_WATCH_FAILED ? FACT_WATCH_FAILED : FACT_NOTE; /* that is a problem since 0.14.0 */
     for (size_t i = 0; i < json_array_size(list) && i < FACTS_MAX; i++) {
         const json_t *one = json_array_get(list, i);
         int64_t since_ms = written_ms - number_of(json_object_get(one, "age_ms"), AGE_MAX_MS);
         const char *text = text_of(json_object_get(one, "text")), *service = text_of(json_object_get(one, "service"));
-        evidence_add(e,
-                     (struct fact){kind, observer, observer, since_ms, e->now_ms, 1, 1, .text = text, .cause = cause, .service = service});
+        evidence_add(
+            e, (struct fact){FACT_NOTE, observer, observer, since_ms, e->now_ms, 1, 1, .text = text, .cause = cause, .service = service});
     }
 }
 
@@ -138,7 +137,6 @@ void evidence_read(struct evidence *e, const char *member, const json_t *documen
     read_notes(e, observer, CAUSE_SERVICE_VANISHED, json_object_get(document, "vanished_services"), written_ms);
     read_notes(e, observer, CAUSE_CHECK_FLAPPING, json_object_get(document, "flapping_checks"), written_ms);
     read_notes(e, observer, CAUSE_ORPHAN, json_object_get(document, "orphaned_scripts"), written_ms);
-    read_notes(e, observer, CAUSE_WATCH_FAILED, json_object_get(document, "failed_watches"), written_ms); /* of members that run 0.13.0 */
     read_notes(e, observer, CAUSE_HANDLER_TIMEOUT, json_object_get(document, "timed_out_handlers"), written_ms);
     read_notes(e, observer, CAUSE_HANDLER_FAILED, json_object_get(document, "failed_handlers"), written_ms);
     read_notes(e, observer, CAUSE_HANDLER_BUSY, json_object_get(document, "busy_handlers"), written_ms);
