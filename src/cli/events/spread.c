@@ -125,6 +125,13 @@ static uint32_t count_unconfirmed(const struct spread *s)
     return count_absent(s, "silent") + count_absent(s, "failed");
 }
 
+/* The field "members" dates from before the question, and a member may have failed or returned since. */
+static uint64_t count_members(const struct spread *s)
+{
+    uint64_t excused = count_absent(s, "restarted") + count_absent(s, "joined") + count_absent(s, "unknown");
+    return s->absent.size > 0 ? count_witnesses(s) + count_unconfirmed(s) + excused : s->members;
+}
+
 static void print_absent(const struct spread *s, const char *reason, const char *words)
 {
     struct reader names;
@@ -193,7 +200,7 @@ static void print_text(struct spread *s)
         print_curve(s);
     }
     printf("\n%zu of %llu nodes that %s have received it (the cluster had %llu members)", s->count, (unsigned long long)count_witnesses(s),
-           count_witnesses(s) < s->answered ? "can tell" : "answered", (unsigned long long)s->members + count_absent(s, "failed"));
+           count_witnesses(s) < s->answered ? "can tell" : "answered", (unsigned long long)count_members(s));
     if (s->half_us >= 0) {
         printf(": half after %.1f ms", ms(s->half_us));
     }

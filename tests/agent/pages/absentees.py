@@ -65,6 +65,16 @@ def a_member_that_missed_it_is_named(stage):
     within("n3 has it", lambda: absent(n1) == {})
 
 
+def a_member_that_fails_during_the_question_counts_once(stage):
+    n1, n2 = cluster(stage, 2)
+    n2.freeze()
+    send(n1)
+    asking = stage.spawn("spread", [sys.argv[1], "spread", "--rpc-addr", n1.ip])
+    within("n1 has asked", lambda: n1.get("/v1/status")["queues"]["queries"] or asking.poll() is not None, pause_s=0.01)
+    n2.stop(signal.SIGKILL)
+    assert asking.wait() == 0 and "had 2 members" in (stage.work / "spread.log").read_text()
+
+
 def a_member_that_answers_without_it_is_missing(stage):
     """Repair would soon bring a lost event, so a tiny buffer stands in for the loss."""
     n1 = Agent(stage, "n1", 1).start()
@@ -124,4 +134,5 @@ def a_member_that_has_left_did_not_fail(stage):
 
 play_side_by_side([restarted_and_new_members_are_not_missing, a_member_that_missed_it_is_named, a_member_that_answers_without_it_is_missing,
                    an_earlier_event_does_not_pass_for_a_large_one, a_restarted_agent_still_counts_a_failed_replica,
-                   a_failed_member_without_a_store_is_no_replica, a_member_that_has_left_did_not_fail])
+                   a_failed_member_without_a_store_is_no_replica, a_member_that_has_left_did_not_fail,
+                   a_member_that_fails_during_the_question_counts_once])
