@@ -112,6 +112,50 @@ def a_host_that_reboots_is_awaited(stage):
     waiting.await_command().finish()
 
 
+def a_drain_steps_back_if_the_other_host_leaves_during_the_delay(stage):
+    n1, n2 = start_hosts(stage, 2)
+    n1.register({"name": "shop", "id": "broken", "checks": [{"ttl": "1h"}]})
+    assert drain(n1, "--timeout", "1ms").returncode == 1
+    before = within("only the broken one is out", lambda: list(out := reasons(n1)) == ["broken"] and "failed" in out["broken"] and out)
+
+    waiting = Gated(n1, "--delay", "1h")
+    within("it is out", lambda: healthy(n1) == ["n2"])
+    n2.stop(signal.SIGINT)
+    within("it is back, and waits", lambda: healthy(n1) == ["n1"] and waiting.is_waiting())
+    assert reasons(n1) == before
+
+    n2.start().register({"name": "shop"})
+    within("it is out again", lambda: healthy(n1) == ["n2"])
+    n2.run("service maint", "shop")
+    within("it is back again", lambda: healthy(n1) == ["n1"] and waiting.log.read_text().count("waiting up to") >= 2)
+
+    waiting.process.terminate()
+    assert waiting.wait() == -signal.SIGTERM and not waiting.has_begun() and reasons(n1) == before
+
+
+def a_drain_asks_again_before_its_command(stage):
+    """The catalog still shows the other instance as healthy."""
+    n1, n2 = start_hosts(stage, 2, "--set", "suspicion_mult=1000")
+    running = Gated(n1, "--delay", "4s", "--wait", "0")
+    within("it is out", lambda: reasons(n1))
+    n2.freeze()
+
+    within("the drain has decided", lambda: running.has_begun() or running.process.poll() is not None)
+    assert not running.has_begun() and running.wait() == 1 and "n2 is out (it does not answer)" in running.log.read_text()
+    assert healthy(n1) == ["n1", "n2"]
+
+
+def a_drain_that_waits_does_not_disturb_one_that_is_out(stage):
+    n1, n2 = start_hosts(stage, 2)
+    first = Gated(n2, "--delay", "2s")
+    within("it is out", lambda: reasons(n2))
+    second = Gated(n1)
+
+    first.await_command().finish()
+    second.await_command().finish()
+    assert "is back, because" not in first.log.read_text() + second.log.read_text()
+
+
 def a_host_whose_service_deregisters_during_its_drain_still_has_it(stage):
     n1, n2 = start_hosts(stage, 2)
     deregister = f"{sys.argv[1]} service deregister --rpc-addr {n2.ip} shop"
@@ -160,5 +204,6 @@ play_side_by_side([
     the_last_healthy_host_refuses_and_the_one_that_is_out_goes_ahead, instances_count_and_not_hosts,
     of_two_drains_that_start_together_one_waits, of_five_only_as_many_go_ahead_as_keep_allows, a_host_that_does_not_answer_is_not_counted,
     a_failed_host_blocks_until_it_is_removed, an_agent_that_has_not_joined_does_not_take_itself_for_the_only_host,
-    a_host_that_reboots_is_awaited, a_host_whose_service_deregisters_during_its_drain_still_has_it,
+    a_drain_steps_back_if_the_other_host_leaves_during_the_delay, a_drain_asks_again_before_its_command,
+    a_drain_that_waits_does_not_disturb_one_that_is_out, a_host_that_reboots_is_awaited, a_host_whose_service_deregisters_during_its_drain_still_has_it,
     *[a_member_of_the_last_release_counts_and_runs_no_handler] * ("HEARSAY_LAST" in os.environ)])

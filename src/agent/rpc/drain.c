@@ -37,7 +37,7 @@ bool drain_request(struct session *session, uint64_t seq, struct hearsay_bytes b
 {
     struct hearsay_bytes name = {}, reason = {};
     uint64_t stage = DRAIN_WAIT;
-    if (!BODY_READ(body, INTO("Name", &name), INTO("Reason", &reason), INTO("Stage", &stage)) || stage > DRAIN_FAILED) {
+    if (!BODY_READ(body, INTO("Name", &name), INTO("Reason", &reason), INTO("Stage", &stage)) || stage > DRAIN_CANCEL) {
         return false;
     }
     if (session_refuses(session, seq, check_request(session->agent, name, reason))) {

@@ -23,7 +23,7 @@ static bool covers(const struct drain *drain, const struct own *own)
 
 static bool is_at_work(const struct drain *drain)
 {
-    return drain != nullptr && (drain->stage == DRAIN_OUT || drain->stage == DRAIN_VERIFY);
+    return drain != nullptr && (drain->stage == DRAIN_DELAY || drain->stage == DRAIN_OUT || drain->stage == DRAIN_VERIFY);
 }
 
 static struct drain *find_by_name(const struct registry *r, const char *name)
@@ -145,8 +145,12 @@ static void doubt_checks(struct own *own)
 static void advance(struct own *own, const struct drain_request *request, bool is_new_stage, struct slice *slice,
                     struct drain_report *report)
 {
-    if (request->stage == DRAIN_OUT) {
+    if (request->stage == DRAIN_OUT || (request->stage == DRAIN_DELAY && own->drained == nullptr)) {
         take_out(own, request->reason);
+    } else if (request->stage == DRAIN_CANCEL && own->drained != nullptr) {
+        if (!own->is_vacant && strcmp(own->drained, request->reason) == 0) {
+            mark(own, nullptr);
+        }
     } else if (request->stage == DRAIN_VERIFY && own->drained != nullptr) {
         if (is_new_stage) {
             doubt_checks(own);
@@ -190,7 +194,7 @@ void drains_step(struct registry *r, const struct drain_request *request, struct
     }
 
     drain = drain != nullptr ? drain : begin_drain(r, request);
-    bool is_new_stage = drain->stage != request->stage;
+    bool is_new_stage = drain->stage != request->stage, was_at_work = is_at_work(drain);
     drain->stage = request->stage;
 
     struct slice slice = {};
@@ -204,8 +208,10 @@ void drains_step(struct registry *r, const struct drain_request *request, struct
         }
     }
 
-    if (is_new_stage && (request->stage == DRAIN_OUT || request->stage == DRAIN_FAILED)) {
+    if ((is_at_work(drain) && !was_at_work) || (is_new_stage && request->stage == DRAIN_FAILED)) {
         log_put(LOG_INFO, "agent: service '%s' is out: %s", drain->name, request->reason);
+    } else if (is_new_stage && request->stage == DRAIN_CANCEL) {
+        log_put(LOG_INFO, "agent: service '%s' is back before its drain's command, since too few other instances serve", drain->name);
     } else if (was_drained > 0 && report->drained == 0) {
         log_put(LOG_INFO, "agent: service '%s' serves again after its drain", drain->name);
     }

@@ -14,6 +14,7 @@
 
 static constexpr size_t REASON_MAX = 120;   /* leaves room for the cause of a failure */
 static constexpr uint64_t SETTLE_MS = 2000; /* for load balancers to learn that it is back, before the next host may go out */
+static constexpr int TURN_IS_LOST = -1;     /* in place of an exit code: the instances are back, and the command has not run */
 
 static const char *keep = "1", *delay = "5s", *wait_limit = "30s", *timeout = "60s", *reason = "";
 
@@ -55,13 +56,20 @@ static int await_balancers(struct drain *d)
     uint64_t out_since_ms = drain_now_ms(), heard_ms = out_since_ms, connection = d->connections;
 
     for (uint64_t now = out_since_ms; d->signal == 0; now = drain_now_ms()) {
-        if (drain_step(d, DRAIN_OUT)) {
-            out_since_ms = connection == d->connections ? out_since_ms : now;
-            connection = d->connections;
+        bool is_answered = drain_step(d, DRAIN_DELAY), are_enough = true;
+        out_since_ms = connection == d->connections ? out_since_ms : now;
+        connection = d->connections;
+
+        bool is_over = now - out_since_ms >= d->delay_ms;
+        is_answered = is_answered && (!d->counts_on_others || drain_look_again(d, is_over, &are_enough));
+        if (is_answered && are_enough) {
             heard_ms = now;
-            if (now - out_since_ms >= d->delay_ms) {
+            drain_pause(d, 0); /* a signal may have come while the hosts were asked */
+            if (is_over && d->signal == 0) {
                 return EXIT_DONE;
             }
+        } else if (is_answered && drain_step(d, DRAIN_CANCEL)) {
+            return TURN_IS_LOST;
         } else if (now - heard_ms >= d->timeout_ms) {
             char cause[sizeof d->error];
             return give_up(d, EXIT_FAILED, memcpy(cause, d->error, sizeof cause));
@@ -69,6 +77,22 @@ static int await_balancers(struct drain *d)
         drain_pause(d, DRAIN_POLL_MS);
     }
     return give_up_after_signal(d);
+}
+
+static int go_out(struct drain *d)
+{
+    while (drain_take_turn(d)) {
+        drain_catch_signals();
+        fprintf(stderr, "%s is out. The command starts in %g s.\n", d->name, (double)d->delay_ms / 1000);
+
+        int code = await_balancers(d);
+        if (code != TURN_IS_LOST) {
+            return code;
+        }
+        fprintf(stderr, "%s is back, because too few instances on other hosts still serve.\n", d->name);
+        drain_release_signals();
+    }
+    return EXIT_FAILED;
 }
 
 static int run_command(struct drain *d, char **command)
@@ -153,14 +177,8 @@ static int drain(struct drain *d, char **command)
                             "--node %s`",
                             d->state.node, d->name, d->state.node);
     }
-    if (!drain_take_turn(d)) {
-        return EXIT_FAILED;
-    }
 
-    drain_catch_signals();
-    fprintf(stderr, "%s is out. The command starts in %g s.\n", d->name, (double)d->delay_ms / 1000);
-
-    int code = await_balancers(d);
+    int code = go_out(d);
     code = code == EXIT_DONE ? run_command(d, command) : code;
     code = code == EXIT_DONE ? await_service(d) : code;
     if (code == EXIT_DONE) {

@@ -39,6 +39,9 @@ struct drain {
     char error[1024];     /* why the last request has failed */
     struct drain_state state;
 
+    uint64_t waited_ms;    /* of wait_ms, in earlier turns */
+    bool counts_on_others; /* it has taken healthy instances out, because those of other hosts were enough */
+
     pid_t child; /* 0 = none runs */
     int signal;  /* that has interrupted the drain, or 0 */
 };
@@ -61,6 +64,9 @@ static inline uint64_t drain_now_ms()
 
 /* Waits until the service can do without this host, and takes its instances out. False after saying why not. */
 [[nodiscard]] bool drain_take_turn(struct drain *d);
+/* Do enough instances on other hosts still serve? The last look before the command asks those hosts themselves, since the catalog learns of
+ * a crash only after a while. False with d->error. */
+[[nodiscard]] bool drain_look_again(struct drain *d, bool is_last_look, bool *are_enough);
 
 /* ---- drain_child.c ---- */
 
@@ -68,6 +74,7 @@ static inline uint64_t drain_now_ms()
 [[nodiscard]] bool drain_find_program(const char *program);
 /* From now on, a signal that would end the process sets d->signal, and ends the child. Only drain_pause notices it. */
 void drain_catch_signals();
+void drain_release_signals();
 /* Returns early after a signal, or when the child has ended. */
 void drain_pause(struct drain *d, uint64_t ms);
 /* False, with errno, if there is no process for it. */

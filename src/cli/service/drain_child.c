@@ -64,6 +64,11 @@ void drain_catch_signals()
     (void)sigprocmask(SIG_BLOCK, &blocked, &blocked_before);
 }
 
+void drain_release_signals()
+{
+    (void)sigprocmask(SIG_SETMASK, &blocked_before, nullptr);
+}
+
 void drain_pause(struct drain *d, uint64_t ms)
 {
     siginfo_t info;
@@ -85,7 +90,7 @@ void drain_pause(struct drain *d, uint64_t ms)
         _exit(EXIT_FAILED);
     }
 
-    (void)sigprocmask(SIG_SETMASK, &blocked_before, nullptr);
+    drain_release_signals();
     execvp(command[0], command);
     command_fail("cannot run %s: %s", command[0], strerror(errno));
     _exit(EXIT_CANNOT_RUN);

@@ -6,6 +6,9 @@
  *
  * Drains that block each other agree by name: the one on the host with the later name withdraws its claim for a while.
  *
+ * Those hosts may still leave or fail while the drain waits for the load balancers, so it keeps looking until its command starts. Claims do
+ * not matter then, because a drain that has claimed since does not count on this host.
+ *
  * A host that reboots leaves the cluster, just as one that retires does. Only time tells them apart, so a drain takes its host for the
  * only one once the last other instance has been gone for a while.
  */
@@ -30,7 +33,8 @@ static constexpr uint64_t REBOOT_MS = 120000;
 struct tally {
     uint64_t instances;
     uint64_t free;     /* they serve, and nobody has claimed them */
-    uint64_t yielding; /* they serve, and their drain gives way to ours */
+    uint64_t claimed;  /* they serve, and a drain has claimed them */
+    uint64_t yielding; /* those of them whose drain gives way to ours */
     json_t *out;       /* the name of a host -> why an instance there does not count */
     const char *gap;   /* why the list may lack instances, or nullptr */
 };
@@ -88,6 +92,7 @@ static void count_instance(const struct drain *d, const json_t *instance, const 
         note_out(tally, instance, "its agent says that it does not serve; see `hearsay status`");
     } else if (lists(word, "claimed", d->name, strcasecmp)) {
         note_out(tally, instance, "another drain is about to take it out");
+        tally->claimed++;
         tally->yielding += strcmp(definition_text(instance, "node"), d->state.node) > 0;
     } else {
         tally->free++;
@@ -188,7 +193,7 @@ static void count_by_hosts(const struct drain *d, const json_t *instances, const
     }
 }
 
-static bool count_others(struct drain *d, const json_t *list, struct tally *tally)
+static bool count_others(struct drain *d, const json_t *list, bool asks_hosts, struct tally *tally)
 {
     const json_t *instances = json_object_get(list, "services");
     json_t *hosts = must(json_object());
@@ -196,7 +201,7 @@ static bool count_others(struct drain *d, const json_t *list, struct tally *tall
 
     tally->gap = json_string_value(json_object_get(list, "warning"));
     count_by_catalog(d, instances, hosts, tally);
-    if (tally->free >= d->keep) {
+    if (asks_hosts && tally->free >= d->keep) {
         is_counted = ask_hosts(d, hosts);
         count_by_hosts(d, instances, hosts, tally);
     }
@@ -256,13 +261,13 @@ static enum outcome look(struct drain *d, bool claims, struct text *why)
         text_puts(why, d->error);
         return NO_ANSWER;
     }
-    if (d->state.serving == 0 || d->keep == 0) {
+    if ((d->state.serving == 0 && !d->counts_on_others) || d->keep == 0) { /* we may have taken them out ourselves */
         return GO_AHEAD;
     }
 
     struct tally tally = {.out = must(json_object())};
     json_t *list = fetch_list(d);
-    bool is_counted = list != nullptr && count_others(d, list, &tally);
+    bool is_counted = list != nullptr && count_others(d, list, true, &tally);
     if (is_counted && tally.instances == 0) {
         is_counted = drain_step(d, stage); /* the last one may have gone since the first step */
     }
@@ -279,6 +284,9 @@ static enum outcome look(struct drain *d, bool claims, struct text *why)
     } else if (tally.instances == 0 && claims) {
         fprintf(stderr, "No other host has an instance of %s, so the service is down until this one is back.\n", d->name);
     }
+    if (outcome == GO_AHEAD && claims) {
+        d->counts_on_others = tally.instances > 0;
+    }
 
     json_decref(list);
     json_decref(tally.out);
@@ -293,7 +301,7 @@ static enum outcome try_turn(struct drain *d, bool claims, struct text *why)
         outcome = look(d, true, why);
     }
 
-    bool is_told = outcome == GO_AHEAD ? drain_step(d, DRAIN_OUT) : outcome != YIELD || drain_step(d, DRAIN_WAIT);
+    bool is_told = outcome == GO_AHEAD ? drain_step(d, DRAIN_DELAY) : outcome != YIELD || drain_step(d, DRAIN_WAIT);
     if (!is_told) {
         text_set(why, bytes_of_string(d->error));
     }
@@ -302,7 +310,7 @@ static enum outcome try_turn(struct drain *d, bool claims, struct text *why)
 
 bool drain_take_turn(struct drain *d)
 {
-    uint64_t began_ms = drain_now_ms();
+    uint64_t began_ms = drain_now_ms() - d->waited_ms;
     struct text why = {};
     bool has_said[2] = {}; /* by whether we wait for a return */
 
@@ -310,7 +318,7 @@ bool drain_take_turn(struct drain *d)
     while (outcome != GO_AHEAD && drain_now_ms() - began_ms < d->wait_ms) {
         bool awaits_return = outcome == AWAIT_RETURN;
         if (!has_said[awaits_return]) {
-            uint64_t limit_ms = awaits_return ? (time_to_return_ms(d) + 999) / 1000 * 1000 : d->wait_ms;
+            uint64_t limit_ms = awaits_return ? (time_to_return_ms(d) + 999) / 1000 * 1000 : d->wait_ms - d->waited_ms;
             command_fail("waiting up to %g s: %.*s", (double)limit_ms / 1000, (int)strcspn(why.data, "\n"), why.data);
             has_said[awaits_return] = true;
         }
@@ -325,5 +333,18 @@ bool drain_take_turn(struct drain *d)
         command_fail("the command was not run: %s%s", why.data, d->state.rival[0] != '\0' ? "; try again when it has ended" : "");
     }
     text_deinit(&why);
+    d->waited_ms = (drain_now_ms() - began_ms) / 1000 * 1000;
     return outcome == GO_AHEAD;
+}
+
+bool drain_look_again(struct drain *d, bool is_last_look, bool *are_enough)
+{
+    struct tally tally = {.out = must(json_object())};
+    json_t *list = fetch_list(d);
+    bool is_counted = list != nullptr && count_others(d, list, is_last_look, &tally);
+    *are_enough = tally.free + tally.claimed >= d->keep;
+
+    json_decref(list);
+    json_decref(tally.out);
+    return is_counted;
 }

@@ -18,6 +18,8 @@ enum drain_stage {
     DRAIN_OUT,    /* its instances are in maintenance */
     DRAIN_VERIFY, /* each is put back as soon as it serves */
     DRAIN_FAILED, /* those that are still out get the reason, and stay out */
+    DRAIN_DELAY,  /* as DRAIN_OUT, but those that an earlier drain has left out keep their reason */
+    DRAIN_CANCEL, /* undoes DRAIN_DELAY: those that have this drain's reason are put back at once */
 };
 
 #endif
