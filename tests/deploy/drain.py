@@ -173,6 +173,40 @@ def a_service_that_registers_anew_stays_out_until_it_serves(stage):
     assert done.returncode == 1 and "has not registered again" in done.stderr, done
 
 
+def a_program_that_restarts_after_a_failed_drain_stays_out(stage):
+    [n1] = start_hosts(stage, 1)
+    failed = "drain failed: the command has exited with 1"
+    assert drain(n1, run="false").returncode == 1
+
+    for old, new in ("shop", "shop"), ("shop", "next"):
+        n1.run("service deregister", old)
+        again = n1.call("service deregister", old)
+        assert again.returncode == 1 and f"`hearsay service maint {old} --off`" in again.stderr, again
+
+        n1.register({"name": "shop", "id": new})
+        assert reasons(n1) == {new: failed} and not healthy(n1)
+
+    # Its successor may also come first.
+    n1.register({"name": "shop", "id": "last"})
+    n1.run("service deregister", "next")
+    assert reasons(n1) == {"last": failed} and not healthy(n1)
+
+    assert drain(n1).returncode == 0
+    n1.run("service deregister", "last")
+    assert not catalog(n1)["services"]
+
+
+def only_the_instance_that_has_failed_stays_out_when_both_register_again(stage):
+    [n1] = start_hosts(stage, 1)
+    n1.register({"name": "shop", "id": "worker", "checks": [{"ttl": "1h"}]})
+    assert drain(n1, "--timeout", "1ms").returncode == 1
+
+    n1.run("service deregister", "worker")
+    n1.register({"name": "shop", "port": 81}, {"name": "shop", "id": "worker"}, {"name": "other"})
+    within("only the worker is out", lambda: list(reasons(n1)) == ["worker"] and healthy(n1) == ["n1"])
+    assert "1 of 1" in n1.run("service list")
+
+
 def the_agent_may_restart_in_the_middle(stage):
     (stage.work / "shop.json").write_text('{"services": [{"name": "shop"}]}')
     for number, flags in (1, ["--data-dir", f"{stage.work}/data"]), (2, []):
@@ -279,4 +313,5 @@ play_side_by_side([
     an_operators_maintenance_outlasts_every_drain, a_signal_ends_the_command_and_leaves_it_out, drains_on_one_host_take_turns,
     a_service_that_registers_anew_stays_out_until_it_serves, the_agent_may_restart_in_the_middle,
     a_failed_drain_survives_a_crash_of_the_agent, stored_drains_open, it_needs_the_token_and_finds_it_in_a_handler,
+    a_program_that_restarts_after_a_failed_drain_stays_out, only_the_instance_that_has_failed_stays_out_when_both_register_again,
     a_new_id_takes_the_kept_place_also_after_a_restart, stored_places_open, another_user_cannot_drain])

@@ -260,19 +260,21 @@ bool drains_hold_out(const struct own *own)
     return is_at_work(find_by_name(own->registry, own->d.name));
 }
 
-/* Another instance of the same service at this agent, or nullptr. */
-static struct own *find_sibling(const struct own *own)
+/* Another instance of the same service at this agent, or nullptr. A kept place comes first. */
+static struct own *find_sibling(const struct own *own, bool must_be_drained)
 {
-    struct own *other = own->registry->first;
-    while (other != nullptr && (other == own || strcasecmp(other->d.name, own->d.name) != 0)) {
-        other = other->next;
+    struct own *found = nullptr;
+    for (struct own *other = own->registry->first; other != nullptr; other = other->next) {
+        bool is_better = (found == nullptr || other->is_vacant) && (other->drained != nullptr || !must_be_drained);
+        found = is_better && other != own && strcasecmp(other->d.name, own->d.name) == 0 ? other : found;
     }
-    return other;
+    return found;
 }
 
+/* A drain at work takes any successor out. After it has failed, only an instance that is still out can pass that on. */
 bool drains_keep_place(struct own *own)
 {
-    if (own->drained == nullptr || !drains_hold_out(own) || find_sibling(own) != nullptr) {
+    if (own->drained == nullptr || find_sibling(own, !drains_hold_out(own)) != nullptr) {
         return false;
     }
 
@@ -281,11 +283,14 @@ bool drains_keep_place(struct own *own)
     return true;
 }
 
-void drains_adopt(struct own *own)
+void drains_adopt(struct own *own, bool has_new_id)
 {
-    struct own *former = own->registry->has_had_vacancy ? find_sibling(own) : nullptr;
-    if (former != nullptr && former->is_vacant) {
+    struct own *former = has_new_id && own->registry->has_had_drain ? find_sibling(own, true) : nullptr;
+    if (former != nullptr) {
         take_out(own, former->drained);
+    }
+
+    if (former != nullptr && former->is_vacant) {
         if (former->maintenance != nullptr) {
             (void)registry_set_reason(own->registry, own->d.id, former->maintenance);
             registry_keep_maintenance(own->registry, own);

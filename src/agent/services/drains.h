@@ -36,12 +36,13 @@ void drains_close(struct registry *r);
 
 /* Is a drain at work on it, so that it must stay out? */
 bool drains_hold_out(const struct own *own);
-/* For an instance that deregisters, as many programs do when they stop. If a drain is at work and it is the last one here, it stays in
- * maintenance until another registers, and the result is true. Otherwise other hosts would forget that this one has the service. */
+/* For an instance that deregisters, as many programs do when they stop. If it is the last one here that a drain has taken out, it stays in
+ * maintenance until another registers, and the result is true. Otherwise other hosts would forget that this one has the service, and its
+ * successor would be offered unverified. */
 [[nodiscard]] bool drains_keep_place(struct own *own);
-/* A service that registers takes the place that was kept for it, and stays out for the same reasons. While its drain is at work, it is
- * taken out in any case. */
-void drains_adopt(struct own *own);
+/* A new instance stays out if another of its service is, and takes the place that was kept for it. While its drain is at work, any instance
+ * that registers is taken out. */
+void drains_adopt(struct own *own, bool has_new_id);
 /* Writes DRAIN_DOCUMENT. */
 void drains_describe(void *agent, struct text *out);
 
