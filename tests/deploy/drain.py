@@ -9,9 +9,11 @@ import signal
 import socket
 import sys
 import time
+from urllib.error import HTTPError
+from urllib.request import Request
 
 from shop import ROOT, Gated, catalog, drain, healthy, reasons, start_hosts
-from stage import NET, Agent, call, play_side_by_side, skip, within
+from stage import DIRECT, NET, Agent, call, play_side_by_side, skip, within
 
 
 def start_with_script(stage, script, **check):
@@ -207,6 +209,44 @@ def only_the_instance_that_has_failed_stays_out_when_both_register_again(stage):
     assert "1 of 1" in n1.run("service list")
 
 
+def consul_put(agent, path, body=None):
+    try:
+        with DIRECT.open(Request(f"http://{agent.ip}:8500/v1/agent/{path}", json.dumps(body).encode() if body else b"", method="PUT")) as answer:
+            return answer.status
+    except HTTPError as error:
+        return error.code
+
+
+def start_with_consul_client(stage):
+    n1 = Agent(stage, "n1", 1, "--consul-addr", f"{NET}.1").start()
+    assert consul_put(n1, "service/register", {"Name": "shop", "Check": {"CheckID": "old", "TTL": "1h"}}) == 200
+    assert consul_put(n1, "check/pass/old") == 200
+    return n1
+
+
+def removing_the_check_of_a_kept_place_is_no_registration(stage):
+    n1 = start_with_consul_client(stage)
+    running = Gated(n1, "--timeout", "1s").await_command()
+    assert consul_put(n1, "service/deregister/shop") == 200
+    consul_put(n1, "check/deregister/old")
+
+    running.open_gate()
+    assert running.wait() == 1 and "has not registered again" in running.log.read_text() and not healthy(n1)
+
+
+def a_kept_place_passes_on_no_checks_and_no_results(stage):
+    n1 = start_with_consul_client(stage)
+    for check in "old", "new":
+        running = Gated(n1).await_command()
+        assert consul_put(n1, "service/deregister/shop") == 200
+        assert consul_put(n1, "service/register", {"Name": "shop", "Check": {"CheckID": check, "TTL": "1h"}}) == 200
+
+        [shop] = json.loads(n1.run("service checks", "--format", "json"))["services"]
+        assert [one["state"] for one in shop["checks"]] == ["critical"], shop
+        running.open_gate()
+        within("a report ends the drain", lambda: consul_put(n1, f"check/pass/{check}") == 200 and running.process.poll() == 0)
+
+
 def the_agent_may_restart_in_the_middle(stage):
     (stage.work / "shop.json").write_text('{"services": [{"name": "shop"}]}')
     for number, flags in (1, ["--data-dir", f"{stage.work}/data"]), (2, []):
@@ -314,4 +354,5 @@ play_side_by_side([
     a_service_that_registers_anew_stays_out_until_it_serves, the_agent_may_restart_in_the_middle,
     a_failed_drain_survives_a_crash_of_the_agent, stored_drains_open, it_needs_the_token_and_finds_it_in_a_handler,
     a_program_that_restarts_after_a_failed_drain_stays_out, only_the_instance_that_has_failed_stays_out_when_both_register_again,
+    removing_the_check_of_a_kept_place_is_no_registration, a_kept_place_passes_on_no_checks_and_no_results,
     a_new_id_takes_the_kept_place_also_after_a_restart, stored_places_open, another_user_cannot_drain])

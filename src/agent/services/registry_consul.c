@@ -124,7 +124,9 @@ const char *registry_merge(struct registry *r, struct hearsay_bytes json, bool r
     }
 
     const char *id = definition_id(service);
-    json_t *old = definition_of(replaces_checks ? NULL : registry_find(r, id)), *fresh = json_incref(json_object_get(service, "checks"));
+    const struct own *former = replaces_checks ? NULL : registry_find(r, id);
+    json_t *old = definition_of(former != NULL && former->is_vacant ? NULL : former);
+    json_t *fresh = json_incref(json_object_get(service, "checks"));
     json_object_set_new(service, "checks", old == NULL ? json_array() : json_incref(json_object_get(old, "checks")));
 
     const char *refusal = admit(r, service, fresh);
@@ -149,7 +151,7 @@ void registry_find_check(const struct registry *r, const char *check_id, bool ne
     for (const struct check_link *link = registry_check_candidates(r, check_id); link != NULL; link = link->next) {
         const struct own *own = link->own;
         size_t at = place_of(own, check_id);
-        if (link == own->links + at && (!needs_ttl || own->d.checks[at].kind == CHECK_TTL)) {
+        if (link == own->links + at && !own->is_vacant && (!needs_ttl || own->d.checks[at].kind == CHECK_TTL)) {
             text_put(ids, own->d.id, strlen(own->d.id) + 1);
         }
     }
