@@ -7,7 +7,7 @@ import signal
 import sys
 
 from shop import Gated, catalog, drain, healthy, reasons, start_hosts
-from stage import Agent, play_side_by_side, within
+from stage import NET, PATIENCE_S, Agent, play_side_by_side, within
 
 
 def refusal(agent, *flags):
@@ -68,6 +68,22 @@ def of_two_drains_that_start_together_one_waits(stage):
 
 def of_five_only_as_many_go_ahead_as_keep_allows(stage):
     run_together(stage, 5, keep=3, rounds=1)
+
+
+def batches_on_different_hosts_run_side_by_side_and_their_drains_take_turns(stage):
+    work = stage.work
+    command = f"echo $SERF_SELF_NAME >>{work}/begun; until [ -e {work}/gate ]; do sleep 0.1; done"
+    own_agent = f"{NET}.${{SERF_SELF_NAME#n}}"
+    handler = f"query:deploy={sys.argv[1]} service drain --rpc-addr {own_agent} --delay 0 --wait 90s shop -- sh -c '{command}' 2>>{work}/said"
+    hosts = start_hosts(stage, 2, "--event-handler", handler)
+
+    runs = [stage.spawn(f"run-{host.name}", [sys.argv[1], "query", "--rpc-addr", host.ip, "--batch", "1", "--node", host.name, "deploy"])
+            for host in hosts]
+    within("one drain runs, and the other waits", lambda: (work / "begun").exists() and "waiting up to" in (work / "said").read_text())
+    assert len((work / "begun").read_text().split()) <= 1
+
+    (work / "gate").touch()
+    assert [run.wait(PATIENCE_S) for run in runs] == [0, 0] and sorted((work / "begun").read_text().split()) == ["n1", "n2"]
 
 
 def a_host_that_does_not_answer_is_not_counted(stage):
@@ -204,6 +220,7 @@ play_side_by_side([
     the_last_healthy_host_refuses_and_the_one_that_is_out_goes_ahead, instances_count_and_not_hosts,
     of_two_drains_that_start_together_one_waits, of_five_only_as_many_go_ahead_as_keep_allows, a_host_that_does_not_answer_is_not_counted,
     a_failed_host_blocks_until_it_is_removed, an_agent_that_has_not_joined_does_not_take_itself_for_the_only_host,
+    batches_on_different_hosts_run_side_by_side_and_their_drains_take_turns,
     a_drain_steps_back_if_the_other_host_leaves_during_the_delay, a_drain_asks_again_before_its_command,
     a_drain_that_waits_does_not_disturb_one_that_is_out, a_host_that_reboots_is_awaited, a_host_whose_service_deregisters_during_its_drain_still_has_it,
     *[a_member_of_the_last_release_counts_and_runs_no_handler] * ("HEARSAY_LAST" in os.environ)])
