@@ -60,16 +60,40 @@ restarted() {
 within 'the watchdog restarts it' restarted
 within 'it answers again' inside hearsay members
 
-# a token that systemd decrypts is renewed too
-encrypt_token() {
-    echo "$1" | inside systemd-creds encrypt --with-key=host --name=rpc.token - /etc/rpc.cred 2>"$work/out" || fail 'cannot encrypt'
+# a token is renewed wherever systemd finds it
+load_token_with() { # LINE…
+    printf '%s\n' '[Service]' "$@" | inside tee /etc/systemd/system/hearsay.service.d/token.conf >/dev/null
+    inside sh -c 'systemctl daemon-reload && systemctl reset-failed hearsay && systemctl restart hearsay' || show "it does not start with $*"
 }
-encrypt_token first
-inside sh -c 'echo LoadCredentialEncrypted=rpc.token:/etc/rpc.cred >>/etc/systemd/system/hearsay.service.d/test.conf'
-inside sh -c 'systemctl daemon-reload && systemctl restart hearsay' || show 'it does not start with an encrypted token'
-encrypt_token second
-inside systemctl reload hearsay || show 'it does not reload an encrypted token'
-inside hearsay members --rpc-auth second >"$work/out" 2>&1 || fail 'the new token is refused'
+write_token() { # TOKEN FILE
+    case $2 in
+    *encrypted*) echo "$1" | inside systemd-creds encrypt --with-key=host --name=rpc.token - "$2" 2>"$work/out" || fail 'cannot encrypt' ;;
+    *) echo "$1" | inside install -m 600 /dev/stdin "$2" ;;
+    esac
+}
+renews_token() { # LINE FILE
+    write_token first "$2"
+    load_token_with "$1"
+    write_token second "$2"
+    inside systemctl reload hearsay || show "it does not reload with $1"
+    inside hearsay members --rpc-auth second >"$work/out" 2>&1 || fail "the new token is refused with $1"
+    inside rm "$2"
+}
+inside mkdir -p /etc/credstore /etc/credstore.encrypted /run/credstore
+renews_token LoadCredentialEncrypted=rpc.token:/etc/rpc.encrypted /etc/rpc.encrypted
+renews_token LoadCredentialEncrypted=rpc.token /etc/credstore.encrypted/rpc.token
+renews_token LoadCredential=rpc.token /etc/credstore/rpc.token
+renews_token '  LoadCredential = rpc.token:hearsay-rpc ' /run/credstore/hearsay-rpc
+
+# a token whose source a reload cannot read stays as it is
+keeps_token() { # LINE…
+    load_token_with "$@"
+    inside systemctl reload hearsay || show "it does not reload with $*"
+    inside grep -qx kept /run/hearsay/rpc.token || fail "a reload loses the token with $*"
+}
+write_token kept /etc/hearsay.token
+keeps_token LoadCredential=rpc.token:/etc/%N.token
+keeps_token LoadCredential= SetCredential=rpc.token:kept
 
 inside systemctl stop hearsay || show 'it does not stop'
 [ "$(property ActiveState)" = inactive ] && [ "$(property Result)" = success ] || show "it did not stop well: $(property Result)"
