@@ -333,40 +333,22 @@ for path in etc/hearsay var/lib/hearsay var/lib/private/hearsay; do
     [ ! -e "$work/over3/root/$path" ] || fail "$path is still there: $(ls -la "$work/over3/root/$path")"
 done
 
-# An upgrade from 0.13.0 keeps each host running where it listened. Only a host that gossips with others without a key gets the consent.
-consent=/etc/systemd/system/hearsay.service.d/gossip-open.conf
-bring_older_packages 3 0.13.0~
-upgrade_with() { # KEY SETTINGS ADDRESS
-    on 3 sh -c 'dpkg -i /root/older/hearsay_*.deb' >"$work/out" 2>&1 || fail 'the older package cannot be installed'
-    printf '%s' "$1" | on 3 tee /etc/hearsay/cluster.key >/dev/null
-    echo "$2" | sed 's/""/null/' | on 3 tee /etc/hearsay/settings.json >/dev/null # the older agent is really ours, and needs this and the consent
-    on 3 sh -ec 'systemctl set-environment HEARSAY_GOSSIP_OPEN=1; systemctl start hearsay; systemctl unset-environment HEARSAY_GOSSIP_OPEN' ||
-        fail "the older agent does not start with $2"
-    echo "$2" | on 3 tee /etc/hearsay/settings.json >/dev/null
-
-    process=$(process 3)
-    on 3 sh -c 'dpkg -i /root/hearsay_*.deb' >"$work/out" 2>&1 || fail "the upgrade fails with $2"
-    on 3 systemctl is-active -q hearsay && [ "$(process 3)" != "$process" ] || fail "the upgrade did not restart the agent with $2"
-    on 3 ss -Hlnu | grep -qF " $3:7946 " || fail "with $2, the agent does not listen on $3"
-    [ "$(on 3 cat /etc/hearsay/cluster.key)" = "$1" ] || fail "the upgrade changed the key with $2"
-}
 purge() {
     on 3 dpkg --purge hearsay >"$work/out" 2>&1 || fail 'the package cannot be purged'
 }
 
-upgrade_with '' '{"bind": "10.0.0.3", "encrypt_key": ""}' 10.0.0.3
-says "anybody who reaches it can join. $consent"
-on 3 grep -rq gossip_open /etc/hearsay && fail '0.13.0 would refuse the files after a rollback'
+# A host without a key gets none from an upgrade, and keeps the consent that the package of 0.14.0 has left on it.
+consent=/etc/systemd/system/hearsay.service.d/gossip-open.conf
+printf '[Service]\nEnvironment=HEARSAY_GOSSIP_OPEN=1\n' | on 3 install -D -m 644 /dev/stdin $consent
+echo '{"bind": "10.0.0.3"}' | on 3 install -D -m 644 /dev/stdin /etc/hearsay/settings.json
+bring_older_packages 3 0.14.0~
+on 3 sh -c 'dpkg -i ~root/older/hearsay_*.deb && systemctl start hearsay' >"$work/out" 2>&1 || fail 'the older agent does not start'
+process=$(process 3)
+on 3 sh -c 'dpkg -i ~root/hearsay_*.deb' >"$work/out" 2>&1 || fail 'the upgrade fails without a key'
+on 3 systemctl is-active -q hearsay && [ "$(process 3)" != "$process" ] || fail 'the agent without a key does not run after the upgrade'
+on 3 test -s /etc/hearsay/cluster.key && fail 'the upgrade made a key'
 purge
 on 3 test -e $consent && fail 'the consent outlives the package'
-
-upgrade_with '' '{"retry_join": ["10.0.0.9"]}' 127.0.0.1
-on 3 test -e $consent && fail 'a host on loopback got the consent'
-purge
-
-upgrade_with "$key" '{"interface": "eth0"}' 10.0.0.3
-on 3 test -e $consent && fail 'a host with a key got the consent'
-purge
 
 # A first installation leaves the choice of a prepared configuration alone.
 for settings in '{"keyring_file": "/var/lib/hearsay/ring"}' '{"gossip_open": true}'; do

@@ -6,7 +6,7 @@
 . "$(dirname "$0")/hosts.sh"
 hosts_alone "$0" "$@"
 old=$1 new=$2
-unset HEARSAY_GOSSIP_OPEN # the package must give the consent
+unset HEARSAY_GOSSIP_OPEN # the hosts must have the consent themselves
 
 version_in() { # FOLDER
     dpkg-deb --field "$1"/hearsay_*.deb Version
@@ -20,6 +20,16 @@ install_from() { # N FOLDER
     act "n$1 installs the packages of $2" on "$1" sh -c 'apt-get install -y --allow-downgrades /srv/hearsay_*.deb /srv/hearsay-http_*.deb'
 }
 
+# n1 and n2 have the consent in the file that the package of 0.14.0 has left on hosts without a key. n3 has it in its settings.
+allow_open_gossip() {
+    for n in 1 2; do
+        printf '%s\n' '[Service]' 'Environment=HEARSAY_GOSSIP_OPEN=1' 'UnsetEnvironment=HEARSAY_ENCRYPT=' |
+            on $n install -D -m 644 /dev/stdin /etc/systemd/system/hearsay.service.d/gossip-open.conf
+        on $n systemctl daemon-reload
+    done
+    on 3 sed -i 's/^{/{"gossip_open": true, /' /etc/hearsay/join.json
+}
+
 found_cluster() { # KEY
     for n in 1 2 3; do
         install_from $n "$old"
@@ -30,8 +40,8 @@ found_cluster() { # KEY
  "numbers": {"restart_grace_ms": 30000, "suspicion_mult": 12}}
 END
     done
-    # As some editors save it. Until 0.13.0, an empty key meant none.
-    [ -n "$1" ] || on 3 sed -i 's/^{/{"tags": {"encrypt_key": ""}, "encrypt_key": "", /' /etc/hearsay/join.json
+    [ -n "$1" ] || allow_open_gossip
+    # As some editors save it.
     on 3 sh -c 'iconv -t UTF-16 /etc/hearsay/join.json >/srv/join.json && cp /srv/join.json /etc/hearsay/'
     for n in 1 2 3; do
         act "n$n starts" on $n systemctl start hearsay
@@ -78,6 +88,7 @@ move_to() { # FOLDER
             within "n$observer sees all after n$n has moved to $1" sees_all $observer
             within "n$observer has all data after n$n has moved to $1" has_data $observer
         done
+        act "n$n reloads after it has moved to $1" on $n systemctl reload hearsay
         on $n hearsay query --node n$n read | grep -q "n$n': kept" || fail "a handler on n$n cannot read the store"
     done
 }
