@@ -4,8 +4,8 @@
 # Follows doc/kubernetes.md under a real kubelet: run.sh BUILD [--old BUILD] [PART...]. The chart is installed first, and all
 # parts run by default. --old names the build of the last release, as an absolute path; `upgrade` and `history` start from its program, and
 # `previous` also from the chart beside that folder.
-# Parts: roll writes slow scale rotate cold settings crash sidecar cut second alertmanager jobs upgrade tls site sticky spread, and those of history.sh:
-# previous history releases
+# Parts: roll writes slow scale rotate cold settings crash sidecar cut second alertmanager jobs upgrade tls site sticky spread seeds, and those of
+# history.sh: previous history releases
 set -eu
 if [ "$1" != --on-node ]; then
     build=$(realpath "$1")
@@ -466,7 +466,60 @@ part_spread() {
     must kubectl config set-context --current --namespace gossip
 }
 
-[ $# -gt 0 ] || set -- roll writes slow settings crash sidecar cut second scale rotate cold alertmanager jobs upgrade tls site sticky spread previous history releases
+has_ready_pods() { # COUNT
+    [ "$(kubectl get pods --no-headers | grep -c ' 1/1 ')" -eq "$1" ]
+}
+
+# The pods that run now hear no gossip from those that start later.
+shut_out_new_pods() {
+    known=$(kubectl get pods --all-namespaces -o 'jsonpath={.items[*].status.podIP}' | tr -s ' ' ,)
+    for network in $(ip netns list | cut -d ' ' -f 1); do
+        ip netns exec "$network" nft "table ip cut { chain in { type filter hook input priority 0; iif lo accept;
+            ip saddr { $known } accept; th dport 7946 drop; th sport 7946 drop; }; }"
+    done
+}
+
+# A new store waits for its seeds. The chart's only seed is the name of all its pods.
+part_seeds() {
+    in_namespace seeds
+    volumes ReadWriteOnce 5
+    cat >$work/claim.yaml <<END
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-hearsay-0},
+ spec: {storageClassName: missing, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+END
+    must kubectl create -f $work/claim.yaml
+    must helm install hearsay $chart
+    within 'two pods are ready while the first is pending' has_ready_pods 2
+    must at hearsay-1 kv put motd kept
+    must kubectl delete pvc/data-hearsay-0 pod/hearsay-0
+    within 'the first pod follows' has_ready_pods 3
+
+    shut_out_new_pods
+    must kubectl scale statefulset hearsay --replicas 5
+    within 'the new pods meet' says '^hearsay-4 .* alive' at hearsay-3 members
+    within 'they wait for the others' says store-waiting at hearsay-3 status
+    has_ready_pods 3 || fail 'a new pod is ready without the data'
+    mend
+    within 'all pods are ready' has_ready_pods 5
+    has_value hearsay-0 && has_value hearsay-4 || fail 'a later pod lacks the data'
+    must helm uninstall hearsay
+    within 'the pods end' has_pods hearsay 0
+
+    # With this policy, each pod starts only when the one before it is ready.
+    in_namespace ordered
+    volumes ReadWriteOnce 3
+    cp -r $chart $work/ordered
+    sed -i 's/podManagementPolicy: Parallel/podManagementPolicy: OrderedReady/' $work/ordered/templates/agents.yaml
+    must helm install hearsay $work/ordered
+    within 'the pods start one after another' has_ready_pods 3
+    must helm uninstall hearsay
+    within 'the pods end' has_pods hearsay 0
+
+    must kubectl config set-context --current --namespace gossip
+    no_alarms 'problem (alone|not-joined|store-waiting)'
+}
+
+[ $# -gt 0 ] || set -- roll writes slow settings crash sidecar cut second scale rotate cold alertmanager jobs upgrade tls site sticky spread seeds previous history releases
 for part; do
     command -v "part_$part" >/dev/null || { echo "kubernetes: there is no part '$part'" && exit 2; }
 done
