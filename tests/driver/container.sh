@@ -33,7 +33,7 @@ has_leader() {
 }
 container_boot() {
     systemd-nspawn --quiet --directory="$root" --boot --register=no --keep-unit --private-network --machine="hearsay-$$" --link-journal=no \
-        systemd.unit=basic.target >"$work/boot.log" 2>&1 &
+        --set-credential=system.token:kept systemd.unit=basic.target >"$work/boot.log" 2>&1 &
     nspawn=$!
     within 'the container has booted' has_leader
 }

@@ -94,6 +94,15 @@ keeps_token() { # LINE…
 write_token kept /etc/hearsay.token
 keeps_token LoadCredential=rpc.token:/etc/%N.token
 keeps_token LoadCredential= SetCredential=rpc.token:kept
+keeps_token LoadCredential=rpc.token:system.token # container_boot has given it to the system
+keeps_token LoadCredential=rpc.token:/run/credentials/@system/system.token
+
+# a token that is removed from its store ends
+write_token removed /etc/credstore/rpc.token
+load_token_with LoadCredential=rpc.token
+inside rm /etc/credstore/rpc.token
+inside systemctl reload hearsay 2>/dev/null # it fails, because only a restart opens RPC
+inside hearsay members --rpc-auth removed >"$work/out" 2>&1 && fail 'a removed token still works'
 
 inside systemctl stop hearsay || show 'it does not stop'
 [ "$(property ActiveState)" = inactive ] && [ "$(property Result)" = success ] || show "it did not stop well: $(property Result)"
