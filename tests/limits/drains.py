@@ -39,5 +39,20 @@ def the_second_of_two_instances_that_register_by_themselves_is_not_verified(stag
     assert healthy(n1) == ["n1", "n1"]
 
 
-play_side_by_side([a_drain_that_has_lost_its_connection_cannot_step_back,
+def dead_instances_do_not_expire_after_a_failed_drain(stage):
+    """A broken release may crash again and again, and register with a new id each time. Each of those stays out (drains_adopt), and
+    registry_tidy.c removes no instance in maintenance. So they fail the next drain, until somebody deregisters them."""
+    [n1] = start_hosts(stage, 1)
+    assert drain(n1, run="false").returncode == 1
+
+    n1.register({"name": "shop", "id": "crashed", "checks": [{"ttl": "1s", "deregister_critical_service_after": "1s"}]})
+    throughout(4, "it stays", lambda: "crashed" in n1.run("service list", "shop"), 1)
+    assert "crashed does not serve" in drain(n1, "--timeout", "1s").stderr
+
+    n1.run("service deregister", "crashed")
+    n1.run("service maint", "crashed", "--off")
+    assert drain(n1).returncode == 0
+
+
+play_side_by_side([a_drain_that_has_lost_its_connection_cannot_step_back, dead_instances_do_not_expire_after_a_failed_drain,
                    the_second_of_two_instances_that_register_by_themselves_is_not_verified])
