@@ -14,6 +14,7 @@ from tracing import failing, need_attaching, need_tracing
 from wrong_clock import clock, clock_in, set_clock
 
 SYNCED_NOTES = "5"  # the descriptor in the shell around a script
+SPLIT_CALL = re.compile(r"^(\d+)( .*) <unfinished \.\.\.>$(?=(?s:.*?)^\1 +<\.\.\. \w+ resumed>(.*))", re.M)  # by a line of another thread
 
 
 class Host(Agent):
@@ -35,17 +36,18 @@ class Host(Agent):
             self.run("event", name)
 
     def boot(self) -> None:
-        """Returns when the agent answers, or has been reset already. The trace has only finished calls: a kill can prevent a write."""
-        words = ["strace", "-D", "-f", "-q", "-y", "-z", "-o", self.trace, "--trace=openat,write,fdatasync,dup2,dup3", sys.argv[1], "agent", *self.flags]
+        """Returns when the agent answers, or has been reset already."""
+        words = ["strace", "-D", "-f", "-q", "-y", "-o", self.trace, "--trace=openat,write,fdatasync,dup2,dup3", sys.argv[1], "agent", *self.flags]
         self.process = self.stage.spawn(self.log, words, {"ASAN_OPTIONS": "detect_leaks=0"})
         within("it has started", lambda: not self.runs() or self.call("info").returncode == 0)
 
     def lose_unsynced(self) -> None:
         self.process.wait(PATIENCE_S)
         within("the trace is whole", lambda: re.search(rf"^{self.process.pid} +\+\+\+ killed", self.trace.read_text(), re.M))
-        trace = self.trace.read_text()
+        trace = SPLIT_CALL.sub(r"\1\2\3", self.trace.read_text())
         assert re.search(r"handlers\.lock.*O_DSYNC", trace)
 
+        # Only calls with a result count, because the kill can prevent a write that strace has begun to print.
         unsynced, output = {"events.journal": 0, "handlers.lock": 0}, {}
         calls = re.findall(r"^(\d+) +(\w+)\((\d+)<[^>]*/(events\.journal|handlers\.lock)(\.new)?>.* = (\d+)", trace, re.M)
         for pid, call, fd, name, is_replacement, result in calls:
@@ -88,7 +90,7 @@ def a_script_that_resets_its_host_at_once_runs_twice(stage: Stage) -> None:
 
 def in_a_burst_it_runs_at_most_three_times(stage: Stage) -> None:
     host = queue_and_reset(stage, "one", "two", "reset", *(f"later{i}" for i in range(20)))
-    assert host.count_resets() in (2, 3)
+    assert host.count_resets() in (2, 3), host.events()
     assert "later19" in host.events()
 
 
