@@ -331,7 +331,6 @@ static void half_know_of_sites(struct story *c, struct hearsay_options *options,
 static void lose_a_site_except(struct story *c, nodes survivors)
 {
     nodes failed = from_to(1, 30) & ~survivors;
-    start_calm(c, have_two_sites);
     switch_off(c, failed);
     expect_agree_within(c, seconds(13), from_to(1, 60) & ~failed);
 
@@ -348,14 +347,24 @@ static void lose_a_site_except(struct story *c, nodes survivors)
     }
 }
 
+/* In a single outage, the other site's own probes often supply the third accuser in time. */
 STORY(the_last_two_hosts_of_a_site_are_not_the_only_accusers_of_the_others)
 {
-    lose_a_site_except(c, from_to(13, 14));
+    nodes survivors = from_to(13, 14), others = from_to(1, 30) & ~survivors;
+    start_calm(c, have_two_sites);
+
+    for (unsigned outage = 0; outage < 8; outage++) {
+        lose_a_site_except(c, survivors);
+        restart(c, others);
+        join(c, others, n(13));
+        advance(c, seconds(120));
+    }
 }
 
 /* All successors of a survivor on the rings may be among the failed. */
 STORY(the_last_four_hosts_of_a_site_get_their_accusations_out)
 {
+    start_calm(c, have_two_sites);
     lose_a_site_except(c, from_to(13, 16));
 }
 
