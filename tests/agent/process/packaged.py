@@ -17,6 +17,8 @@ from stage import Agent, call, play_side_by_side, within
 PACKAGING = Path(sys.path[0]).parents[2] / "packaging"
 PROGRAM = os.path.abspath(sys.argv[1])
 KEY, OTHER_KEY = "A" * 22 + "==", "B" * 21 + "A=="
+# The agent runs as our own user, who may lack the right to call setgroups. The test `driver unit` changes the user for real.
+SAME_USER = '#!/bin/sh\nwhile case $1 in -*) ;; *) false ;; esac; do shift; done\nexec "$@"\n'
 
 
 class Service(Agent):
@@ -32,7 +34,9 @@ class Service(Agent):
         self.unit = self.fill("hearsay.service.in")
         (self.root / "unit").write_text(self.unit)
         (self.root / "bin/hearsay").symlink_to(PROGRAM)
-        for path, text in ("lib/hearsay/service", self.fill("service.sh.in")), ("bin/systemctl", f"#!/bin/sh\ncat {self.root}/unit\n"):
+        scripts = {"lib/hearsay/service": self.fill("service.sh.in"), "bin/systemctl": f"#!/bin/sh\ncat {self.root}/unit\n",
+                   "bin/setpriv": SAME_USER}
+        for path, text in scripts.items():
             (self.root / path).write_text(text)
             (self.root / path).chmod(0o755)
         self.variables = {"PATH": f"{self.root}/bin:{os.environ['PATH']}", "RUNTIME_DIRECTORY": f"{self.root}/run",
