@@ -118,20 +118,39 @@ def a_replaced_write_is_not_repeated_and_fails_the_import_at_its_end(stage: Stag
     within("b has all keys", lambda: content_of(b) == {**dict.fromkeys(keys, b"x"), "k/0": b"new"})
 
 
+def read_to_the_end(screen: int) -> bytes:
+    shown = b""
+    with suppress(OSError):  # a terminal ends with EIO
+        while more := os.read(screen, 4096):
+            shown += more
+    os.close(screen)
+    return shown
+
+
 def a_terminal_shows_the_progress(stage: Stage) -> None:
     a, _ = pair(stage)
     screen, device = os.openpty()
     command = spawn_import(stage, a, *PATIENTLY, saved(stage, [line(f"k/{i}") for i in range(200)]), stderr=device)
     os.close(device)
 
-    shown = b""
-    with suppress(OSError):  # a terminal ends with EIO
-        while more := os.read(screen, 4096):
-            shown += more
-    os.close(screen)
+    shown = read_to_the_end(screen)
     assert command.wait() == 0 and b" 0 entries\r" in shown and shown.endswith(b"100%  200 entries\r\n"), shown
+
+
+def a_terminal_counts_deletes_that_take_a_while(stage: Stage) -> None:
+    a = Agent(stage, "a", 1).start()
+    a.run("kv import", saved(stage, [line(f"k/{i}") for i in range(200)]))
+    screen, device = os.openpty()
+    command = stage.spawn("delete", [sys.argv[1], "kv", "delete", "--rpc-addr", a.ip, *PATIENTLY, "--prefix", "k/"], stderr=device)
+    os.close(device)
+
+    assert os.read(screen, 10) == b"\r0 deleted"  # no delete has a second copy yet
+    Agent(stage, "b", 2, "--join", a.ip).start()
+    shown = read_to_the_end(screen)
+    assert command.wait() == 0 and shown.endswith(b"\r200 deleted\r\n"), shown
 
 
 play([the_writer_may_crash_afterwards, a_restore_waits_for_its_deletes, too_few_agents_end_the_import_early,
       the_timeout_may_exceed_that_of_the_agent, an_entry_that_expires_meanwhile_needs_no_copies,
-      a_replaced_write_is_not_repeated_and_fails_the_import_at_its_end, a_terminal_shows_the_progress])
+      a_replaced_write_is_not_repeated_and_fails_the_import_at_its_end, a_terminal_shows_the_progress,
+      a_terminal_counts_deletes_that_take_a_while])
