@@ -84,6 +84,7 @@ def without_a_record_the_cluster_remembers(lab):
     w = Machine(lab, "w", "eth0 lan 203.0.113.1/24").start_witness("203.0.113.1")
     a = Machine(lab, "a", "eth0 lan 203.0.113.2/24").start_with_data(*join("203.0.113.1"))
     await_record(a, "203.0.113.2")
+    expect_to_stay(w, {w: "203.0.113.1", a: "203.0.113.2"})  # meanwhile the gossip about the join ends; see tests/limits/gossip_first.py
     a.plug("nomad", "jobs", "172.26.64.1/20")
     (a.data / "own-address").unlink()
     with unseen_by(w):
