@@ -170,6 +170,25 @@ def a_reset_behind_unread_data_ends_the_check(stage: Stage) -> None:
     within("all have a result", lambda: all("no result yet" not in one["output"] for one in a.get("/v1/services/web")["services"]))
 
 
+def an_early_reset_names_no_other_address(stage: Stage) -> None:
+    """libcurl knows the server only by a made-up address. Some of these resets arrive just as it takes over the socket."""
+    listener = stage.enter_context(socket.create_server((f"{NET}.1", 8080)))
+
+    def reset_all() -> None:
+        with suppress(OSError):
+            while True:
+                with listener.accept()[0] as connection:
+                    connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+
+    threading.Thread(target=reset_all, daemon=True).start()
+    a = Agent(stage, "a", 1).start()
+    a.register(*({"id": f"web{i}", "name": "web", "check": {"http": f"http://{NET}.1:8080/", "initial": "passing"}} for i in range(100)))
+    within("all fail", lambda: not a.get("/v1/services/web?healthy")["services"])
+
+    outputs = {service["output"] for service in a.get("/v1/services/web")["services"]}
+    assert outputs and all(output and "127." not in output for output in outputs), outputs
+
+
 def a_lack_of_descriptors_blames_no_service(stage: Stage) -> None:
     config, place, times = stage.work / "services.json", serve(stage, 8), {"interval": "200ms", "timeout": "10m"}
     kinds = [{"script": "true"}, {"tcp": place}, {"http": f"http://{place}"}]
@@ -321,7 +340,7 @@ if not all(map(shutil.which, ["dig", "openssl"])):
     print("skipped: dig or openssl is not installed")
     raise SystemExit(77)
 play([requests_are_as_defined, many_https_checks_keep_their_connections, a_reset_behind_unread_data_ends_the_check,
-      a_lack_of_descriptors_blames_no_service, a_script_that_does_not_die_fails,
+      an_early_reset_names_no_other_address, a_lack_of_descriptors_blames_no_service, a_script_that_does_not_die_fails,
       health_spreads_while_the_disk_fails, health_spreads_while_the_clock_is_wrong, hung_scripts_delay_no_other_check,
       health_spreads_while_the_store_is_full, checks_that_run_late_are_a_problem,
       a_new_reason_shows_but_floods_nobody, a_new_note_spreads_but_floods_nobody,
