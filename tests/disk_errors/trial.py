@@ -34,8 +34,11 @@ class Prepared(NamedTuple):
 def unread_but_replaced(calls: list[Call]) -> Iterator[str]:
     """A failed open counts only while the content is unknown, because the agent also opens a file to test its permissions."""
     known, unread = set[str](), set[str]()
-    for before, (kind, file, has_failed) in zip([None, *calls], calls):
-        if kind == 'open' and before == ('open', 'data/handlers.lock', False) and file == before[1]:
+    latest = dict[str, Call]()  # for each file, because other threads make calls in between
+    for call in calls:
+        kind, file, has_failed = call
+        before, latest[file] = latest.get(file), call
+        if kind == 'open' and before == ('open', 'data/handlers.lock', False):
             continue  # the second descriptor only appends, and an empty file needs no read
         if has_failed and (kind == 'read' or kind == 'open' and file not in known):
             unread.add(file)
