@@ -15,7 +15,8 @@ from stage import PATIENCE_S, Stage, within
 
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update",
          "--disable-sync", "--disable-extensions", "--disable-dev-shm-usage", "--hide-scrollbars", "--no-proxy-server", "--no-startup-window",
-         "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*", "--process-per-site", "--remote-debugging-pipe"]
+         "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*", "--process-per-site", "--remote-debugging-pipe",
+         "--disable-smooth-scrolling"]  # the last frames of an animated scroll can swallow the next key
 
 
 class Browser:
