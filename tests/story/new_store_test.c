@@ -80,6 +80,7 @@ static void expect_ready_within(struct story *c, span time, nodes who)
 
 static void put(struct story *c, nodes who, const char *key)
 {
+    host_of(c, who)->is_disk_sound = true; /* the stories need this key, and nobody repeats a write that fails */
     expect(c, hearsay_put(AT(who), bytes_of_string(key), bytes_of_string("value"), 0, 1, NULL) == HEARSAY_OK, "it writes");
     host_drain(host_of(c, who));
 }
