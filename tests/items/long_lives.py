@@ -4,6 +4,7 @@
 # Items in a cluster that has seen many names expire: long_lives.py PROGRAM [TEST…]. The tests write that history into the file of
 # remembered items, since sending thousands of files would take minutes.
 import hashlib
+import json
 import shutil
 import struct
 import sys
@@ -12,7 +13,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.insert(1, f"{sys.path[0]}/../lib")
-from stage import Agent, Stage, play_side_by_side, within
+from stage import Agent, Stage, play_side_by_side, throughout, within
 
 REMEMBERED_MAX = 2816
 MONTH_S = 30 * 86400
@@ -31,17 +32,20 @@ class Host(Agent):
         self.call("send", str(file), *flags)  # it fails for a failed install, so the tests check the outcome
         self.await_log(f"Received item: {name}")
 
-    def remember(self, count: int, sent_s: float) -> None:
+    def remember(self, count: int, sent_s: float, pattern: str = "build-{}") -> None:
         """Adds expired items that this host never had."""
         self.remembered.parent.mkdir(parents=True, exist_ok=True)
         with self.remembered.open("ab") as file:
             for number in range(count):
-                name = f"build-{number}".encode()
+                name = pattern.format(number).encode()
                 head = struct.pack(">BQQB", 1, 0, int(sent_s * 1000), len(name)) + name + b"\2ci"
                 file.write(b"-" + hashlib.sha256(head).hexdigest().encode() + head)
 
     def remembers(self, text: bytes) -> bool:
         return self.remembered.exists() and text in self.remembered.read_bytes()
+
+    def versions(self) -> set[tuple[str, str]]:
+        return {(item["name"], item["origin"]) for item in json.loads(self.run("items", "--all", "--format", "json"))["items"]}
 
     def await_log(self, text: str) -> None:
         within(f"{self.name} logs '{text}'", lambda: text in self.log.read_text())
@@ -61,6 +65,12 @@ def leave_with_kept_version(stage: Stage) -> Host:
     return absent
 
 
+def have_versions_met(host: Host, absent: Host) -> bool:
+    """Either side may hear of the other's version first. If it is the one that returns, it no longer offers its own."""
+    has_host_decided = "a newer item has this name" in host.run("items", "--all") or (host.items / "app").exists()
+    return has_host_decided or absent.remembers(b"app")
+
+
 def expect_no_rollback(host: Host, absent: Host) -> None:
     """The host's version expires, and then too many other names do. The kept version returns."""
     host.restart(*SHORT_LIFE)
@@ -70,7 +80,7 @@ def expect_no_rollback(host: Host, absent: Host) -> None:
     host.restart()
 
     absent.start().run("join", host.ip)
-    within("the kept version is offered", lambda: "a newer item has this name" in host.run("items", "--all") or (host.items / "app").exists())
+    within("the versions meet", lambda: have_versions_met(host, absent))
     assert not (host.items / "app").exists()
 
 
@@ -100,6 +110,21 @@ def a_host_adds_the_mark_that_the_sender_left_out(stage: Stage) -> None:
     within("the kept version goes", lambda: len(list(host.items.glob(".hearsay/*.manifest"))) == 1)
     sender.stop()
     expect_no_rollback(host, absent)
+
+
+def a_version_that_was_outdated_before_its_date_was_confirmed_is_not_offered(stage: Stage) -> None:
+    old, new = Host(stage, 1), Host(stage, 2)
+    old.start()
+    old.send("app", "--keep")
+    old.send("tool", "--keep")
+    old.stop()
+    old.remember(1, time.time(), "app")
+
+    old.start()
+    new.start().run("join", old.ip)
+    new.await_log("Received item: tool")  # its date is confirmed after that of app
+    throughout(2, "the new host knows only the newer app", lambda: ("app", "n1") not in new.versions(), pause_s=0.5)
+    assert (old.items / "app").exists()
 
 
 def the_seventh_format_is_read_and_notices_carry_the_mark(stage: Stage) -> None:
@@ -142,5 +167,6 @@ def missed_items_do_not_hide_a_failed_install(stage: Stage) -> None:
 
 if __name__ == "__main__":
     play_side_by_side([a_host_that_never_saw_the_kept_version_refuses_it, a_host_adds_the_mark_that_the_sender_left_out,
+                       a_version_that_was_outdated_before_its_date_was_confirmed_is_not_offered,
                        the_seventh_format_is_read_and_notices_carry_the_mark,
                        a_new_host_misses_only_the_expired_items_that_its_handlers_name, missed_items_do_not_hide_a_failed_install])

@@ -121,10 +121,24 @@ void item_drop_in_node(struct item_host *h, const char *id, enum hearsay_drop wh
     (void)item_input(h, (struct input){.kind = INPUT_ITEM_DROP, .text = id, .number = why});
 }
 
+/* A node keeps its outdated version if the newer one has expired, but a member that has not heard of that one would install it. */
+static bool may_offer_item(const struct item_host *h, const struct item_record *r)
+{
+    return r->stage != STAGE_WITHHELD && r->stage != STAGE_CHECKING && !r->lone.is_set &&
+           (item_list_effects(&h->list, r) & ITEM_OUTDATES) == 0;
+}
+
+void item_offer(struct item_host *h, const struct item_record *r)
+{
+    if (may_offer_item(h, r)) {
+        (void)item_input(h, (struct input){.kind = INPUT_ITEM_ACCEPT, .text = r->manifest.id});
+    }
+}
+
 bool item_add_to_node(struct item_host *h, const struct item_record *r, const uint8_t *stored)
 {
     struct input input = {.kind = INPUT_ITEM_ADD, .text = r->manifest.id, .number = r->manifest.size};
-    input.flag = r->stage == STAGE_WITHHELD || r->lone.is_set || (item_list_effects(&h->list, r) & ITEM_OUTDATES) != 0;
+    input.flag = !may_offer_item(h, r);
     input.bytes = (struct hearsay_bytes){stored, (manifest_pieces(&r->manifest) + 7) / 8};
     return item_input(h, input) == HEARSAY_OK &&
            (!manifest_is_extended(&r->manifest) ||
