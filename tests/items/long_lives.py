@@ -112,6 +112,26 @@ def a_host_adds_the_mark_that_the_sender_left_out(stage: Stage) -> None:
     expect_no_rollback(host, absent)
 
 
+def expect_only_the_tool(new: Host, old: Host) -> None:
+    """The old host has sent app and then tool. It would offer app no later than tool."""
+    new.start().run("join", old.ip)
+    within("the new host hears of the tool", lambda: ("tool", old.name) in new.versions())
+    throughout(2, "it does not hear of the outdated app", lambda: ("app", old.name) not in new.versions(), pause_s=0.5)
+
+
+def share_and_damage_app(old: Host, peer: Host) -> None:
+    old.start()
+    peer.start().run("join", old.ip)
+    for name in "app", "tool":
+        old.send(name, "--keep")
+        peer.await_log(f"Received item: {name}")
+
+    peer.stop()
+    old.stop()
+    (old.items / "app").chmod(0o644)
+    (old.items / "app").write_text("damaged")
+
+
 def a_version_that_was_outdated_before_its_date_was_confirmed_is_not_offered(stage: Stage) -> None:
     old, new = Host(stage, 1), Host(stage, 2)
     old.start()
@@ -121,10 +141,34 @@ def a_version_that_was_outdated_before_its_date_was_confirmed_is_not_offered(sta
     old.remember(1, time.time(), "app")
 
     old.start()
-    new.start().run("join", old.ip)
-    new.await_log("Received item: tool")  # its date is confirmed after that of app
-    throughout(2, "the new host knows only the newer app", lambda: ("app", "n1") not in new.versions(), pause_s=0.5)
+    expect_only_the_tool(new, old)
+    within("the new host hears of the newer app", lambda: ("app", "ci") in new.versions())
     assert (old.items / "app").exists()
+
+
+def a_version_that_is_outdated_during_its_repair_is_not_offered(stage: Stage) -> None:
+    old, peer, teller = Host(stage, 1), Host(stage, 2), Host(stage, 3)
+    share_and_damage_app(old, peer)
+    old.start()
+    within("the repair begins", lambda: "fetching" in old.run("items"))
+
+    teller.remember(1, time.time(), "app")
+    teller.start().run("join", old.ip)
+    within("the notice arrives", lambda: ("app", "ci") in old.versions())
+    teller.stop()
+    expect_only_the_tool(Host(stage, 4), old)
+
+
+def an_outdated_version_is_not_offered_after_its_repair(stage: Stage) -> None:
+    old, peer = Host(stage, 1), Host(stage, 2)
+    share_and_damage_app(old, peer)
+    old.remember(1, time.time() + 3600, "app")  # the peer ignores a notice from the future, and so goes on serving
+
+    old.start()
+    peer.start().run("join", old.ip)
+    old.await_log("it is whole again")
+    peer.stop()
+    expect_only_the_tool(Host(stage, 3), old)
 
 
 def the_seventh_format_is_read_and_notices_carry_the_mark(stage: Stage) -> None:
@@ -168,5 +212,6 @@ def missed_items_do_not_hide_a_failed_install(stage: Stage) -> None:
 if __name__ == "__main__":
     play_side_by_side([a_host_that_never_saw_the_kept_version_refuses_it, a_host_adds_the_mark_that_the_sender_left_out,
                        a_version_that_was_outdated_before_its_date_was_confirmed_is_not_offered,
+                       a_version_that_is_outdated_during_its_repair_is_not_offered, an_outdated_version_is_not_offered_after_its_repair,
                        the_seventh_format_is_read_and_notices_carry_the_mark,
                        a_new_host_misses_only_the_expired_items_that_its_handlers_name, missed_items_do_not_hide_a_failed_install])
