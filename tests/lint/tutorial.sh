@@ -3,7 +3,8 @@
 #
 # Pastes the blocks of a page into one shell, at loopback addresses of its own: tutorial.sh PROGRAM PAGE. Each block runs once, without a
 # pause between its commands, and must print the block of text that follows it. Between blocks, where a reader pauses, the test waits until
-# the agents agree, and for the command in a comment <!-- needs: COMMAND -->. .ci/fresh.sh runs the blocks with ./dev.
+# the agents agree, and for the command in a comment <!-- needs: COMMAND -->. It leaves out the blocks that build;
+# .ci/fresh.sh runs those with ./dev.
 program=$(realpath "$1") page=$(realpath "$2")
 # shellcheck source=tests/lib/stage.sh
 . "$(dirname "$0")/../lib/stage.sh"
@@ -16,7 +17,7 @@ mktemp() { echo "$work"; }
 # A sleep is left out: at the end of a block the test waits anyway, and elsewhere it would hide a race.
 count=$(sed "s/127\.0\.0\./$net./g" "$page" | awk '
     /^```/ { kind = substr($0, 4); count += kind == "sh"; next }
-    kind == "sh" && /^\.\/dev / { kind = "" }
+    kind == "sh" && /^(\.\/dev|meson) / { kind = "" }
     kind == "sh" && !/^sleep / { print >("block." count) }
     kind == "text" && /./ { print >("expected." count) }
     sub(/^<!-- needs: /, "") && sub(/ -->$/, "") { print >("needs." (count + 1)) }
