@@ -16,7 +16,8 @@ PAGE = Path(__file__).parent.parent / "doc/tuning.md"
 NODES, RATES = (3, 20, 100, 1000), (0, 1, 10, 100)
 USES = {"lan": "almost everything (default)", "wan": "links on which every byte counts, or to match Serf agents that use it",
         "local": "tests on one machine: a TCP exchange gets only 1 s"}
-KEY = "A" * 22 + "=="
+OUTAGE = {"sites": [{"name": "a"}, {"name": "b"}, {"name": "c"}], "between": [{"latency": 0.08, "loss": 0.002}],
+          "faults": [{"at": 30, "fault": "switch_off", "nodes": 1}]}
 
 def hearsay(words: str) -> str:
     return subprocess.check_output([sys.argv[1], *words.split()], text=True)
@@ -27,20 +28,16 @@ def cluster(flags: str, scenario: dict[str, Any], config: dict[str, Any]) -> Any
         Path(work, "config.json").write_text(json.dumps(config))
         return json.loads(hearsay(f"sim cluster {flags} --scenario {work}/scenario.json --config-file {work}/config.json --format json"))
 
-def sent(report: Any, key: str = "wire_bytes") -> str:
+def sent(report: Any) -> str:
     """By one node, once it has settled."""
     first, last = report["samples"][16], report["samples"][-1]
-    return f"{(last[key] - first[key]) / (last['at_s'] - first['at_s']) / report['nodes']:.0f} B/s"
+    return f"{(last['wire_bytes'] - first['wire_bytes']) / (last['at_s'] - first['at_s']) / report['nodes']:.0f} B/s"
 
 def size_row(nodes: int) -> list[str]:
     answers = [json.loads(hearsay(f"sim advise --nodes {nodes} --within 2s --rate {rate} --encrypted --format json")) for rate in RATES]
     defaults = [next(way for way in answer["ways"] if way["defaults"]) for answer in answers]
     traffic = [f"{way['total_bytes_per_s'] / 1000:.1f} kB/s" + " †" * way["scaled"] for way in defaults]
     return [f"{nodes:,}", *traffic]
-
-def with_idle_row(page: str, setup: str, **config: Any) -> str:
-    report = cluster("--warm --nodes 100 --duration 136", {"faults": []}, config)
-    return replace(page, rf"\n\| {setup} \| 100 \| the simulator \| (.*) \|", f"{sent(report)} | {sent(report, 'bytes')}")
 
 def profile_row(profile: str, scenario: dict[str, Any]) -> list[str]:
     cells = []
@@ -87,12 +84,8 @@ def with_table(page: str, heading: str, rows: list[list[str]]) -> str:
 def main() -> None:
     page = PAGE.read_text()
     page = with_table(page, "nodes", [size_row(nodes) for nodes in NODES])
-    page = with_idle_row(page, "encryption", encrypt_key=KEY)
-    page = with_idle_row(page, "the store", store=True)
     page = with_table(page, "cluster size", detection_rows())
     page = with_table(page, "with these settings", faster_rows())
-
-    scenario = json.loads(find(page, r"echo '([^']*)' >outage.json")[1])
-    PAGE.write_text(with_table(page, "profile", [profile_row(profile, scenario) for profile in USES]))
+    PAGE.write_text(with_table(page, "profile", [profile_row(profile, OUTAGE) for profile in USES]))
 
 main()
