@@ -1,9 +1,9 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# The examples meet each other on loopback: examples_test.sh ONE_CALL OWN_LOOP EPOLL STORE SOURCE_FOLDER
+# The examples meet each other on loopback: examples_test.sh ONE_CALL OWN_LOOP STORE SOURCE_FOLDER
 # Runs without: iproute2 serf
-one_call=$1 own_loop=$2 epoll=$3 store=$4 sources=$5
+one_call=$1 own_loop=$2 store=$3 sources=$4
 . "$(dirname "$0")/../lib/stage.sh"
 a=$net.1 b=$net.2 c=127.0.0.1:0
 
@@ -13,24 +13,21 @@ wait_for()
     within "$1 says $2" grep -q "^$2" "$work/$1.log"
 }
 
-for source in one_call own_loop epoll store; do
+for source in one_call own_loop store; do
     [ "$(wc -l <"$sources/$source.c")" -le 60 ] || fail "$source.c is longer than 60 lines"
 done
-if ldd "$epoll" | grep -q libuv || grep -q uv.h "$sources/epoll.c" "$sources/plain_sockets.h"; then
-    fail "the epoll example needs libuv"
-fi
 
 spawn one "$one_call" one "$a"
 one=$!
 wait_for one "member-join one"
-spawn two "$epoll" two "$b" "$a"
+spawn two "$one_call" two "$b" "$a"
 wait_for two "member-join one"
 wait_for one "member-join two $b:7946"
 "$own_loop" three "$c" "$a" 2 >"$work/three.log" 2>&1 || fail "own_loop failed"
 wait_for three joined
 wait_for one "event tick: 1 ticks to go"
 wait_for one "member-leave three"
-wait_for two "user"
+wait_for two "event tick"
 wait_for two "member-leave three"
 spawn five "$store" five "$net.3:7946" "$a"
 five=$!
