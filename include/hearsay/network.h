@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * What a node has measured about its network, and which of its options it had to correct. These are the bare facts; the list of problems
- * puts them into words. internals/detection.md says how each is found.
+ * puts them into words.
  */
 #ifndef HEARSAY_NETWORK_H
 #define HEARSAY_NETWORK_H

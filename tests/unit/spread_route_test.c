@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * What must hold in the table of internals/routing.md, for each kind of traffic under each set of conditions.
+ * What must hold in the table of route.c, for each kind of traffic under each set of conditions.
  */
 #include "cells.h"
 

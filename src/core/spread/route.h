@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Decides how each kind of message leaves this node: to its successors on the rings, to random members, or both. internals/routing.md
- * shows the table.
+ * Decides how each kind of message leaves this node: to its successors on the rings, to random members, or both. route.c has the
+ * table.
  */
 #ifndef HEARSAY_SPREAD_ROUTE_H
 #define HEARSAY_SPREAD_ROUTE_H

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 #
-# Which address an agent advertises, as the table in internals/joining.md says, and how it waits for one. hosts.py runs these.
+# Which address an agent advertises, as the table in own_address.h says, and how it waits for one. hosts.py runs these.
 import signal
 import sys
 import time
