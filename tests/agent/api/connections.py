@@ -5,13 +5,16 @@
 import json
 import socket
 import sys
-from http.client import HTTPResponse
+from http.client import HTTPConnection, HTTPResponse
+from pathlib import Path
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from clients import CONSUL, IP, OWN, agent, ask, get, read_until, send
-from stage import Stage, play
+from stage import PATIENCE_S, Agent, Stage, play, within
 
 LEADER = get("/v1/status/leader")
+TOKEN = "a-token-that-may-do-everything"
+MIB = 1 << 20
 
 
 def answer(client: socket.socket) -> bytes:
@@ -27,8 +30,24 @@ def kept(stage: Stage) -> socket.socket:
     return client
 
 
+def refused_upload(stage: Stage) -> socket.socket:
+    """The answer does not wait for the body."""
+    client = send(stage, OWN, f"PUT /v1/kv/key HTTP/1.1\r\nHost: {IP}\r\nContent-Length: 9999999999\r\n\r\n".encode())
+    assert read_until(client, b"").startswith(b"HTTP/1.1 413")
+    return client
+
+
+def takes(client: socket.socket, size: int) -> bool:
+    try:
+        client.sendall(bytes(size))
+    except ConnectionError:
+        return False
+    return True
+
+
 def only_a_request_has_a_time_limit(stage: Stage) -> None:
     agent(stage).start()
+    refused = refused_upload(stage)
     heartbeat = kept(stage)
     slow = [send(stage, CONSUL, b""), send(stage, CONSUL, LEADER)]
     slow[-1].shutdown(socket.SHUT_WR)
@@ -39,6 +58,37 @@ def only_a_request_has_a_time_limit(stage: Stage) -> None:
         read_until(client, b"")
     heartbeat.sendall(LEADER)  # it has been silent for longer than all that were closed
     answer(heartbeat)
+    within("a refused client cannot go on for ever", lambda: not takes(refused, 1))
+
+
+def peak_memory(a: Agent) -> int:
+    return int(Path(f"/proc/{a.process.pid}/status").read_text().split("VmHWM:")[1].split()[0]) * 1024
+
+
+def a_client_that_sends_before_it_reads_gets_its_refusal(stage: Stage) -> None:
+    a = agent(stage, "--http-token", TOKEN).start()
+
+    def put(port: int, body: object, token: str) -> int:
+        client = HTTPConnection(IP, port, timeout=PATIENCE_S)
+        stage.callback(client.close)
+        client.request("PUT", "/v1/kv/key", body, {"Authorization": f"Bearer {token}"})
+        return client.getresponse().status
+
+    before = peak_memory(a)
+    for port, unknown in (OWN, 401), (CONSUL, 403):
+        for _ in range(5):
+            assert put(port, bytes(2 * MIB), TOKEN) == 413
+            assert put(port, bytes(MIB), "wrong") == unknown
+        assert put(port, bytes(60 * MIB), "wrong") == 413
+        assert put(port, [bytes(MIB)] * 60, "wrong") == unknown
+    assert peak_memory(a) < before + 30 * MIB
+
+    assert put(OWN, [bytes(MIB)] * 20, TOKEN) == 413
+    assert not takes(refused_upload(stage), 100 * MIB)
+
+    refused_upload(stage)
+    a.stop()
+    assert a.process.returncode == 0, "it stops although that client is still connected"
 
 
 def a_full_server_ends_the_longest_idle(stage: Stage) -> None:
@@ -70,4 +120,5 @@ def head_has_no_body_and_a_half_closed_client_gets_all(stage: Stage) -> None:
     answer(writer)
 
 
-play([only_a_request_has_a_time_limit, a_full_server_ends_the_longest_idle, head_has_no_body_and_a_half_closed_client_gets_all])
+play([only_a_request_has_a_time_limit, a_client_that_sends_before_it_reads_gets_its_refusal, a_full_server_ends_the_longest_idle,
+      head_has_no_body_and_a_half_closed_client_gets_all])
