@@ -7,6 +7,7 @@
 #include "cli/status/inquiry.h"
 #include "cli/status/problem_text.h"
 #include "cli/status/summary.h"
+#include "common/explain/instance_words.h"
 
 constexpr int SUMMARY_WAIT_MS = 10000;
 
@@ -52,6 +53,33 @@ struct problem_set diagnosis_of_reports(const struct census *c, struct findings 
     return set;
 }
 
+static struct hearsay_bytes bytes_at(const json_t *object, const char *key)
+{
+    const json_t *string = json_object_get(object, key);
+    return bytes_of(json_string_value(string), json_string_length(string));
+}
+
+/* A finding prints only its first lines, so planned work must not come before the failures. */
+static void show_instances(struct finding *finding, const json_t *instances, bool in_maintenance)
+{
+    for (size_t i = 0; i < json_array_size(instances); i++) {
+        const json_t *one = json_array_get(instances, i);
+        struct unhealthy_instance instance = {.name = bytes_at(one, "name"),
+                                              .id = bytes_at(one, "id"),
+                                              .output = bytes_at(one, "output"),
+                                              .node = PROBLEM_FIELD(one, "node"),
+                                              .node_status = PROBLEM_FIELD(one, "node_status"),
+                                              .state = PROBLEM_FIELD(one, "state")};
+
+        if ((strcmp(instance.state, "maintenance") == 0) == in_maintenance) {
+            struct text line = {};
+            instance_words(&instance, &line);
+            finding_show(finding, "%s", line.data);
+            text_deinit(&line);
+        }
+    }
+}
+
 /* In a cluster with faults, a round of questions would wait again for the members that doctor has just waited for. */
 void diagnosis_of_summary(struct findings *f)
 {
@@ -61,7 +89,9 @@ void diagnosis_of_summary(struct findings *f)
     char *summary = status == nullptr ? nullptr : summary_of(&client, status);
 
     if (summary != nullptr) {
-        findings_add(f, FINDING_NOTE, "worth-a-look", "Run `hearsay status` for the details.", "%s", summary);
+        struct finding *note = findings_add(f, FINDING_NOTE, "worth-a-look", "Run `hearsay status` for the details.", "%s", summary);
+        show_instances(note, json_object_get(status, "unhealthy_services"), false);
+        show_instances(note, json_object_get(status, "unhealthy_services"), true);
     }
 
     free(summary);

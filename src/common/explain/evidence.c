@@ -50,6 +50,7 @@ void evidence_destroy(struct evidence *e)
     }
 
     table_deinit(&e->by_name);
+    text_deinit(&e->instances);
     free(e->parties);
     free(e->facts);
     free(e);

@@ -130,6 +130,7 @@ static const char *cause_of_past_failure(const struct evidence *e, uint32_t memb
 
 static void put_health(const struct evidence *e, uint32_t member, struct text *out)
 {
+    const char *part = e->instances.size > 0 ? "The agent of " : "";
     const char *name = e->parties[member].shown;
     struct tally failed = tally_of(e, member, FACTS(FAILED), ANY_TIME);
     struct tally refuted = tally_of(e, member, FACTS(REFUTED), e->now_ms - REFUTED_SHOWN_MS);
@@ -141,11 +142,11 @@ static void put_health(const struct evidence *e, uint32_t member, struct text *o
         conclusion_add(out, "%s failed %s ago, and is back. %s", name, SPAN_WORDS(e->now_ms - failed.last_ms),
                        cause_of_past_failure(e, member, failed.newest->first_ms));
     } else if (refuted.facts > 0) {
-        conclusion_add(out, "%s is well now. It refuted a suspicion %s ago.", name, SPAN_WORDS(e->now_ms - refuted.last_ms));
+        conclusion_add(out, "%s%s is well now. It refuted a suspicion %s ago.", part, name, SPAN_WORDS(e->now_ms - refuted.last_ms));
     } else if (e->parties[member].reply == REPLY_UNHEARD) {
         conclusion_add(out, "%s counts as alive, but has not answered a probe of this agent yet: ask again in a few seconds.", name);
     } else {
-        conclusion_add(out, "%s is well.", name);
+        conclusion_add(out, "%s%s is well.", part, name);
     }
 }
 
@@ -185,5 +186,6 @@ void incidents_conclusion(const struct incidents *all, const struct text *sympto
     if (out->size == 0) {
         put_health(e, party, out);
     }
+    text_put(out, e->instances.data, e->instances.size);
     out->data[--out->size] = '\0';
 }

@@ -4,6 +4,7 @@
 # What status, doctor and the metrics say while the agents are well, but their clients are not: outages.py PROGRAM [TEST]
 import json
 import os
+import signal
 import socket
 import subprocess
 import sys
@@ -67,6 +68,35 @@ def the_first_line_sums_up_what_follows(stage: Stage) -> None:
     a.run("event", "deploy")
     says("Worth a look: handler-failed on n1, n2.")
     within("doctor names it too", lambda: "handler-failed" in a.call("doctor").stdout.partition("\n")[0])
+
+
+def why_and_doctor_name_unhealthy_instances(stage: Stage) -> None:
+    a, b = cluster(stage, 2)
+
+    def conclusion(member: str) -> str:
+        return str(json.loads(a.run("why", "--format", "json", member))["diagnosis"])
+
+    def both_say(sentence: str) -> None:
+        within(f"why: {sentence}", lambda: sentence in conclusion("n2").splitlines())
+        assert sentence in " ".join(a.call("doctor").stdout.split())
+
+    for one in a, b:
+        one.run("service register", "shop", "--id", "shop-1", "--port", "80", "--ttl", "1h", "--initial", "passing")
+    b.run("service register", "cache", "--port", "81")
+    b.run("service fail", "shop-1", "--note", "no database\n\x1b[2J\n")
+    both_say("The service shop (shop-1) on n2 is critical: no database [2J")
+    assert "cache" not in conclusion("n2") and not conclusion("n2").startswith("n2 is well") and "shop" not in conclusion("n1")
+
+    b.run("service pass", "shop-1")
+    b.run("service maint", "cache", "--reason", "a new disk")
+    both_say("The service cache on n2 is in maintenance: a new disk")
+    within("a healthy instance is not named", lambda: "shop" not in conclusion("n2"))
+
+    b.register(*({"name": f"job-{n}", "port": 80, "check": {"ttl": "1h"}} for n in range(10)))
+    within("the list is bounded", lambda: conclusion("n2").endswith("`hearsay status --all` shows 3 more."))
+
+    b.stop(signal.SIGKILL)
+    within("a check's old result is not shown", lambda: conclusion("n2").count("is unhealthy, because that member has failed.") == 8)
 
 
 def each_listener_that_loses_its_address_is_reported(stage: Stage) -> None:
@@ -325,6 +355,7 @@ def without_an_agent_the_diagnosis_points_to_doctor(stage: Stage) -> None:
 
 TESTS = [
     the_first_line_sums_up_what_follows,
+    why_and_doctor_name_unhealthy_instances,
     each_listener_that_loses_its_address_is_reported,
     the_metrics_of_services_are_bounded_and_keep_the_worst,
     a_refused_token_is_a_problem_until_its_client_stops,
