@@ -28,6 +28,7 @@ awk '
         is_inside = 1
         labels["hearsay_problem"] = "{id,severity}"
         labels["hearsay_service_health"] = "{service,health}"
+        labels["hearsay_service_vanished"] = "{service}"
         print "| metric | type | meaning |\n|---|---|---|"
         for (i = 1; i <= count; i++) {
             name = names[i]

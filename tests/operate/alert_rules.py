@@ -33,6 +33,10 @@ def strangers(job):
     return [{"series": f'up{{job="{job}",instance="10.0.1.{n}:9100"}}', "values": "1x10 0x30"} for n in range(5)]
 
 
+def missed(number, service, values):
+    return [{"series": f'hearsay_service_vanished{{job="gossip",instance="10.0.0.{number}:7380",service="{service}"}}', "values": values}]
+
+
 def growth():
     """A host joins between any two scrapes, and is first scraped before it has met the others."""
     old = cluster(alive=f"3+1x{ALWAYS}")
@@ -62,6 +66,8 @@ SITUATIONS = {
     "maintenance": (cluster(web=(0, 0, 3), db=(1, 0, 2)), []),
     "new instances boot for four minutes": (cluster(web=("2x12 10x30", "0x4 8x7 0x30", 0)), []),
     "a service is scaled down": (cluster(web=("10x10 2x30", 0, 0)), []),
+    "clients of one agent miss a service": (cluster() + missed(1, "web", "_x10 1x30"), ["HearsayServiceVanished web"]),
+    "a service is back within a minute": (cluster() + missed(1, "web", "_x10 1 stale") + missed(2, "web", "_x10 1 stale"), []),
     "one agent reaches no instance": (agent(1, web=(0, 2, 0)) + agent(2, web=(2, 0, 0)) + agent(3, web=(2, 0, 0)), []),
 }
 

@@ -62,6 +62,10 @@ alerts || fail 'Prometheus answers no questions'
 grep -q alertname "$work/fired" && fail "alerts without a reason: $(cat "$work/fired")"
 
 # Trouble of every kind.
+"$HEARSAY" service register --rpc-addr "$net.1:7373" shop --port 82 || fail 'cannot register the service that will vanish'
+spawn client curl -sN "http://$net.1:7380/v1/services/shop?watch"
+within 'its client has an instance' grep -q '"id":"shop"' "$work/client.log"
+"$HEARSAY" service deregister --rpc-addr "$net.1:7373" shop || fail 'cannot deregister a service'
 agent b1 4 --encrypt "@$work/other.key" --retry-join "$net.1"                   # wrong-key; alone, so the views differ
 agent b2 5 --encrypt "@$work/key" --label elsewhere --retry-join "$net.1"       # wrong-label
 mkdir "$work/small"

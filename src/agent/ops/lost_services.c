@@ -170,7 +170,18 @@ static bool is_missed(const struct agent *agent, const struct lost *one, uint64_
 {
     bool is_asked_for =
         streak_is_lasting(&one->lookups, LOOKUPS_LEAST) && now_ms - one->lookups.last_ms <= streak_patience_ms(&one->lookups);
-    return is_asked_for && !was_down(one) && !has_instances(agent, one->name);
+    return is_asked_for && !has_instances(agent, one->name);
+}
+
+const char *lost_services_next_missed(const struct agent *agent, size_t *position)
+{
+    while (*position < count) {
+        const struct lost *one = &lost[(*position)++];
+        if (is_missed(agent, one, clock_ms(agent))) {
+            return one->name;
+        }
+    }
+    return nullptr;
 }
 
 uint64_t lost_services_list(const struct agent *agent, struct text *items)
@@ -180,7 +191,7 @@ uint64_t lost_services_list(const struct agent *agent, struct text *items)
 
     for (const struct lost *one = lost; one < lost + count && listed < NOTES_LISTED; one++) {
         uint64_t now_ms = clock_ms(agent);
-        if (!is_missed(agent, one, now_ms)) {
+        if (was_down(one) || !is_missed(agent, one, now_ms)) {
             continue;
         }
 

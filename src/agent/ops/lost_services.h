@@ -19,5 +19,7 @@ void lost_services_on_lookup(const struct agent *agent, struct hearsay_bytes nam
 void lost_services_find_watchers(const struct agent *agent, bool (*is_watched)(void *part, const char *name), void *part);
 /* Appends the notes to items, for the field "vanished_services". items may be NULL. Returns a number that changes with them. */
 uint64_t lost_services_list(const struct agent *agent, struct text *items);
+/* The next service that has vanished while clients ask for it, whether or not it was down first; or nullptr. Start with *position = 0. */
+const char *lost_services_next_missed(const struct agent *agent, size_t *position);
 
 #endif

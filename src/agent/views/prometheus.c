@@ -7,6 +7,7 @@
 #include "agent/log/failures.h"
 #include "agent/log/log.h"
 #include "agent/log/problems.h"
+#include "agent/ops/lost_services.h"
 #include "agent/views/view.h"
 #include "core/diagnosis/diagnosis.h"
 
@@ -128,6 +129,17 @@ static void put_services(struct hearsay_services *catalog, struct text *out)
     gauge(out, "hearsay_services_omitted", "services that hearsay_service_health has no room for", all.names - shown);
 }
 
+/* Only the agents that clients ask know these. */
+static void put_vanished_services(const struct agent *agent, struct text *out)
+{
+    head(out, "hearsay_service_vanished", "gauge", "1 while clients keep asking this agent for a service whose last instance has gone");
+
+    size_t position = 0;
+    for (const char *name; (name = lost_services_next_missed(agent, &position)) != nullptr;) {
+        labelled(out, "hearsay_service_vanished", "service", name, 1);
+    }
+}
+
 static void put_dns(const struct dns *dns, struct text *out)
 {
     const struct responder_counters *c = &dns->responder->counters;
@@ -175,6 +187,7 @@ void view_metrics(const struct agent *agent, const char *names, const char *acce
         put_failures(out);
         if (store.is_on) {
             put_services(agent->catalog, out);
+            put_vanished_services(agent, out);
         }
         if (agent->dns != NULL && agent->dns->responder != NULL) {
             put_dns(agent->dns, out);

@@ -160,6 +160,10 @@ def look_up(a: Agent, name: str) -> None:
         client.sendto(dns_question(f"{name}.service.hearsay", 1), (a.ip, 8600))
 
 
+def vanished(a: Agent) -> list[str]:
+    return sorted(series.split('"')[1] for series in metrics(a) if series.startswith("hearsay_service_vanished"))
+
+
 def failed(a: Agent, reason: str) -> float:
     return metrics(a)[f'hearsay_requests_failed_total{{reason="{reason}"}}']
 
@@ -255,7 +259,7 @@ def a_vanished_service_is_a_problem_while_clients_ask_for_it(stage: Stage) -> No
         return sorted(problems(a, "clients-failing"))
 
     within("those that are asked for are named", lambda: ask() == wanted, seconds=120, pause_s=1)
-    assert failed(a, "no_instance") >= 15
+    assert failed(a, "no_instance") >= 15 and vanished(a) == wanted
 
     a.register(*({"name": name, "port": 80} for name in wanted))
     within("it ends although they keep asking", lambda: not ask())
@@ -285,11 +289,13 @@ def a_healthy_service_that_vanishes_is_a_note_while_clients_ask_for_it(stage: St
     both = "Worth a look: service-vanished for shop, unfiled."
     within("those that are asked for are named", lambda: ask() == both, seconds=120, pause_s=1)
     assert a.call("status").returncode == 0 and failed(a, "no_instance") >= 5
+    within("the metrics name them", lambda: ask() and (vanished(a), vanished(b)) == (["shop"], ["unfiled"]))
     within("doctor has the note", lambda: ask() and "asking for the service shop" in " ".join(a.run("doctor", a.ip).split()))
 
     a.register({"name": "shop", "port": 80})
     within("it ends with an instance", lambda: ask() == "Worth a look: service-vanished for unfiled.")
     within("and when the clients stop", lambda: first_line(a) == "No problems.", pause_s=1)
+    assert vanished(a) == vanished(b) == []
 
 
 def own_mistakes_are_no_problem(stage: Stage) -> None:
