@@ -79,7 +79,7 @@ for helm in "$tools/conda/bin/helm" "$tools/helm3/bin/helm"; do
     starts 'config: {services: [{name: web, port: 80, tags: [1], meta: {version: 2}}], items_dir: /var/lib/hearsay/items, event_log: "-"}'
     starts 'config: {rpc_addr: "127.0.0.1:7373", bind: "[::]:7946", retry_interval: 1m30s, profile: wan, protocol: 4, dns_trust: [10.0.0.0/8, "fd00::/8"]}'
     starts '{kind: DaemonSet, dns: {enabled: true}, consul: {enabled: true}, networkPolicy: {enabled: true}, serviceMonitor: {enabled: true}}' \
-        'name: hearsay-dns' 'port: 8600, protocol: UDP' 'port: 8500, protocol: TCP' 'honorLabels: true'
+        'name: hearsay-dns' 'port: 8600, protocol: UDP' 'port: 8500, protocol: TCP' 'action: labeldrop' 'regex: service$'
     starts '{resources: , podLabels: , nodeSelector: , tolerations: , site: , dns: , extraEnv: , extraVolumes: , podSecurityContext: }' 'defaultMode: 292'
     starts 'httpTokensSecret: clients' 'name: "clients"' 'key: tokens.json' ' mode: 288'
     renders '{httpTokensSecret: clients, podSecurityContext: }' ' mode: 292'
