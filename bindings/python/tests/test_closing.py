@@ -116,6 +116,33 @@ class SecondClose(NodeTest):
         self.assertFalse(self.deliveries[-1].wait(PATIENCE))
 
 
+class HastyClose(NodeTest):
+    def test_the_port_is_free_afterwards(self) -> None:
+        seed, address = self.start("seed"), "127.0.0.1:0"
+        for number in range(30):
+            node = hearsay.Node(f"n{number}", bind=address)
+            address = node.address
+            node.join(seed.address)
+            node.close(timeout=0)
+
+    def test_a_thread_that_the_stop_needs_does_not_wait_for_it(self) -> None:
+        class Closing(hearsay.Table):
+            def list(self, first: int, last: int, limit: int) -> Any:
+                node.close(timeout=0)
+                has_closed.set()
+                return []
+
+            read = merge = mock.Mock()
+
+        node, has_closed = self.start("table"), threading.Event()
+        hearsay.ReplicatedSet(node, "rows", Closing())
+        self.assertTrue(has_closed.wait(8))
+
+        other, began = self.start("call"), time.monotonic()
+        other.call(lambda _: [other.close(timeout=0) for _ in range(2)])
+        self.assertLess(time.monotonic() - began, 8)
+
+
 class LateClose(NodeTest):
     def test_asyncio_leaves_after_the_main_thread_has_ended(self) -> None:
         for way in "async with", "aio.close":
