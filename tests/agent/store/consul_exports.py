@@ -65,6 +65,17 @@ def the_advice_for_flags_works(stage):
         assert import_file(stage, a, lines).stdout == "3 entries imported\n" and values_of(a) == VALUES
 
 
+def only_the_default_namespace_and_partition_are_taken(stage):
+    a = Agent(stage, "a", 1).start()
+    for field in "namespace", "partition":
+        for value in "team", "default\0", 7:
+            done = import_file(stage, a, json.dumps([{**ENTRIES[0], field: value}]))
+            assert done.returncode == 1 and f'{field} must be "default"' in done.stderr and values_of(a) == {}, done
+
+    export = json.dumps([{**entry, "namespace": "default", "partition": "default"} for entry in ENTRIES])
+    assert import_file(stage, a, export).stdout == "3 entries imported\n" and values_of(a) == VALUES
+
+
 def restore_names_utf_16_without_a_mark(stage):
     a = Agent(stage, "a", 1).start()
     import_file(stage, a, EXPORT)
@@ -74,4 +85,5 @@ def restore_names_utf_16_without_a_mark(stage):
         assert done.returncode == 1 and "UTF-16 without a byte-order mark; save it as UTF-8; nothing was restored" in done.stderr, done
 
 
-play([each_form_gives_the_same_entries, a_wrong_export_names_its_line, the_advice_for_flags_works, restore_names_utf_16_without_a_mark])
+play([each_form_gives_the_same_entries, a_wrong_export_names_its_line, the_advice_for_flags_works,
+      only_the_default_namespace_and_partition_are_taken, restore_names_utf_16_without_a_mark])
