@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Optional, Union
 
 from .arguments import as_bytes, as_flag, check_has, encode_tags
-from .errors import Error, WrongType, WrongValue
+from .errors import Error, WrongType, WrongValue, quote
 from .events import Event, EventType
 
 if TYPE_CHECKING:
@@ -24,7 +24,7 @@ def _encode(what: str, text: Union[str, os.PathLike[str]]) -> bytes:
         raise WrongType.of(what, "a str", text) from None
 
     if b"\0" in data:
-        raise ValueError(f"{text!r} contains a NUL")
+        raise ValueError(f"{quote(text)} contains a NUL")
     return data
 
 
@@ -52,7 +52,7 @@ class Items:
         source, target = _encode("path", path), _encode("name", pathlib.Path(os.fsdecode(path)).name if name is None else name)
         encode_tags(tags)  # checks their types
         if any("=" in key or "\n" in key + pattern for key, pattern in (tags or {}).items()):
-            raise ValueError(f"{tags!r}: a tag must not contain a line break, and its key no =")
+            raise ValueError(f"{quote(tags)}: a tag must not contain a line break, and its key no =")
         lines = c.create_string_buffer(_encode("tags", "\n".join(f"{key}={pattern}" for key, pattern in (tags or {}).items())))
         sent = self._node._request(EventType.ITEM, "send_item", [target, source], [False, as_flag("keep", keep)], lines).take()
         if not sent.is_ok:

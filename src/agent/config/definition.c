@@ -8,6 +8,7 @@
 #include "agent/config/target.h"
 #include "agent/log/log.h"
 #include "common/address.h"
+#include "common/input/quote.h"
 #include "core/base/bytes.h"
 
 #include <hearsay/hearsay_uv.h>
@@ -341,7 +342,7 @@ static bool read_lists(struct definition *d, const json_t *object, struct compla
     json_object_foreach((json_t *)meta, key, value)
     {
         if (!json_is_string(value) && !json_is_null(value)) {
-            definition_complain(c, key, "'%s' in 'meta' must be a string", key);
+            definition_complain(c, key, "'%s' in 'meta' must be a string", QUOTE(key));
             document_under(&c->path, "meta");
             return false;
         }
@@ -392,7 +393,7 @@ static bool read_service(struct definition *d, const json_t *object, struct text
     uint8_t room[HEARSAY_SERVICE_VALUE_MAX];
     const char *problem = hearsay_service_problem(&service);
     if (problem != NULL) {
-        return definition_complain(c, "name", "service '%s': %s", d->name, problem);
+        return definition_complain(c, "name", "service '%s': %s", QUOTE(d->name), problem);
     }
     memset(room, ' ', 512);
     service.output = (struct hearsay_bytes){room, 512}; /* there must be room for the longest */

@@ -7,6 +7,7 @@
 
 #include "agent/services/own.h"
 #include "common/escape.h"
+#include "common/input/quote.h"
 
 #define KEEP_MS 30000
 #define NO_REASON(what) "Maintenance mode is enabled for this " what ", but no reason was provided. This is a default message."
@@ -18,7 +19,7 @@ static void reply_changed(struct call *call, struct op_result result)
     if (result.code == OP_FAILED || result.code == OP_TIMEOUT) {
         call_fail(call, 500, "done, but it may not survive a restart: %s", result.text);
     } else if (result.code == OP_NOT_FOUND) { /* clients register again when they read this */
-        call_fail(call, 500, "CheckID \"%s\" does not have associated TTL", result.text);
+        call_fail(call, 500, "CheckID \"%s\" does not have associated TTL", QUOTE(result.text));
     } else if (!call_refuses(call, result)) {
         call->answer->status = 200;
         call->answer->type = WEB_TEXT;
@@ -56,7 +57,7 @@ void register_maintain(struct call *call)
     }
 
     if (id != NULL && registry_find(call->agent->registry, id) == NULL) {
-        call_fail(call, 404, "No service registered with ID \"%s\"", id);
+        call_fail(call, 404, "No service registered with ID \"%s\"", QUOTE(id));
     } else if (enable == NULL || !switch_read(enable, &is_on)) {
         call_fail(call, 400, "Missing value for enable: give ?enable=true or ?enable=false");
     } else if (!text_is_utf8(bytes_of_string(reason))) {
@@ -101,7 +102,7 @@ void register_check(struct call *call)
     } else if (id[0] == '\0') {
         call_fail(call, 501, "checks of a node are not supported: give the check a ServiceID");
     } else if (registry_find(call->agent->registry, id) == NULL) {
-        call_fail(call, 500, "ServiceID \"%.200s\" does not exist", id);
+        call_fail(call, 500, "ServiceID \"%s\" does not exist", QUOTE(id));
     } else {
         change(call, (struct service_request){SERVICE_ADD_CHECK, .new_check = check, .id = id});
     }
@@ -146,7 +147,7 @@ void register_report(struct call *call)
     }
 
     if (!definition_state(status, &state)) {
-        call_fail(call, 400, "Invalid check status: '%.60s'; send a JSON object whose Status is passing, warning or critical", status);
+        call_fail(call, 400, "Invalid check status: '%s'; send a JSON object whose Status is passing, warning or critical", QUOTE(status));
     } else {
         ops_change_check(call->name, state, output, 0, call_op(call, reply_changed));
     }
@@ -198,7 +199,7 @@ void register_services(struct call *call)
         put_service(call, own);
         call_give(call);
     } else {
-        call_fail(call, 404, "unknown service ID: %s", call->name);
+        call_fail(call, 404, "unknown service ID: %s", QUOTE(call->name));
     }
 }
 
