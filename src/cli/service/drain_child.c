@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: MIT
  *
- * See drain.h. The child must not outlive its drain, or it could restart the service after the next drain has put it back.
+ * See drain.h. The work of a cancelled command must end, or it could restart the service after the next drain has put it back.
+ *
+ * A script dies of a signal, but the step that it was running goes on. So the drain's child is a guardian, which runs the command, adopts
+ * such orphans and ends them. It does that even if the drain is killed. A process group for the command would not do: that takes the
+ * terminal from sudo, and hides the command from handler_timeout.
  */
 #include "cli/service/drain.h"
 
 #include "agent/base/text.h"
 #include "cli/base/command.h"
 
+#include <dirent.h>
 #include <errno.h>
+#include <jansson.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -84,23 +90,110 @@ void drain_pause(struct drain *d, uint64_t ms)
     }
 }
 
-[[noreturn]] static void become(char **command, pid_t parent)
+static int code_of(int status)
+{
+    return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+/* ---- the guardian ---- */
+
+static void end_with(pid_t parent)
 {
     if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() != parent) {
         _exit(EXIT_FAILED);
     }
+}
 
+[[noreturn]] static void become(char **command, pid_t parent)
+{
+    end_with(parent);
     drain_release_signals();
     execvp(command[0], command);
     command_fail("cannot run %s: %s", command[0], strerror(errno));
     _exit(EXIT_CANNOT_RUN);
 }
 
+/* A daemon has a session of its own, and stays. */
+static bool is_orphan(pid_t pid)
+{
+    return pid > 0 && waitid(P_PID, (id_t)pid, &(siginfo_t){}, WEXITED | WNOHANG | WNOWAIT) == 0 && getsid(pid) == getsid(0);
+}
+
+/* Each gets one signal, since a second may cut its cleanup short. told has their ids as keys. Returns whether any is left. */
+static bool signal_orphans(json_t *told)
+{
+    DIR *folder = opendir("/proc");
+    if (folder == nullptr) {
+        return false;
+    }
+
+    bool has_any = false;
+    for (const struct dirent *entry; (entry = readdir(folder)) != nullptr;) {
+        pid_t pid = (pid_t)strtol(entry->d_name, nullptr, 10);
+        if (!is_orphan(pid)) {
+            continue;
+        }
+
+        has_any = true;
+        if (json_object_get(told, entry->d_name) == nullptr) {
+            json_object_set_new(told, entry->d_name, json_null());
+            (void)kill(pid, SIGTERM);
+        }
+    }
+
+    closedir(folder);
+    return has_any;
+}
+
+/* Reaps the orphans too, or a script would take a process that has ended for a running one. */
+static void reap_all(struct drain *guardian, int *code)
+{
+    int status;
+    for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
+        if (pid == guardian->child) {
+            guardian->child = 0;
+            *code = code_of(status);
+        }
+    }
+}
+
+[[noreturn]] static void guard(char **command, pid_t parent)
+{
+    end_with(parent);
+    (void)prctl(PR_SET_CHILD_SUBREAPER, 1);
+
+    pid_t self = getpid();
+    struct drain guardian = {.child = fork()};
+    if (guardian.child == 0) {
+        become(command, self);
+    }
+    if (guardian.child < 0) {
+        command_fail("cannot run %s: %s", command[0], strerror(errno));
+        _exit(EXIT_CANNOT_RUN);
+    }
+
+    int code = EXIT_FAILED;
+    while (guardian.child != 0) {
+        drain_pause(&guardian, DRAIN_POLL_MS);
+        reap_all(&guardian, &code);
+    }
+
+    drain_pause(&guardian, 0); /* Ctrl-C may have ended the command first */
+    for (json_t *told = must(json_object()); guardian.signal != 0 && signal_orphans(told);) {
+        drain_pause(&guardian, DRAIN_POLL_MS);
+        reap_all(&guardian, &code);
+    }
+    _exit(code);
+}
+
+/* ---- the drain's side ---- */
+
 bool drain_start_child(struct drain *d, char **command)
 {
     pid_t parent = getpid(), child = fork();
     if (child == 0) {
-        become(command, parent);
+        client_close(d->client); /* or the agent would not notice when the drain closes it */
+        guard(command, parent);
     }
 
     d->child = child > 0 ? child : 0;
@@ -115,5 +208,5 @@ int drain_reap_child(struct drain *d)
     }
 
     d->child = 0;
-    return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+    return code_of(status);
 }
