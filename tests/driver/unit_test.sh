@@ -42,7 +42,8 @@ has_line "$work/out" '^Uid:.0' && fail 'it runs as root'
 inside sh -c 'test -d /var/lib/private/hearsay && test -s /var/lib/private/hearsay/snapshot || ls /var/lib/private/hearsay' >"$work/out" 2>&1 ||
     fail 'it keeps no state'
 
-settings=$(sed -n 's|^LoadCredential=cluster.key:\(.*\)/cluster.key|\1/host.json|p' "$root/$unit")
+originals=$(sed -n 's/^originals=//p' "$root$(sed -n 's/^ExecStart=//p' "$root/$unit")")
+settings=$originals/host.json
 inside systemctl reload hearsay || show 'it does not reload'
 inside sh -c "echo '{\"tags\": {\"rack\": \"a1\"},}' >$settings"
 inside systemctl reload hearsay 2>/dev/null && show 'a reload of a wrong file succeeds'
@@ -85,17 +86,31 @@ renews_token LoadCredentialEncrypted=rpc.token /etc/credstore.encrypted/rpc.toke
 renews_token LoadCredential=rpc.token /etc/credstore/rpc.token
 renews_token '  LoadCredential = rpc.token:hearsay-rpc ' /run/credstore/hearsay-rpc
 
-# a token whose source a reload cannot read stays as it is
+# a credential wins over the file, and a reload keeps it
 keeps_token() { # LINE…
     load_token_with "$@"
+    inside grep -qx kept /run/hearsay/rpc.token || fail "the start loses the token with $*"
     inside systemctl reload hearsay || show "it does not reload with $*"
     inside grep -qx kept /run/hearsay/rpc.token || fail "a reload loses the token with $*"
 }
 write_token kept /etc/hearsay.token
-keeps_token LoadCredential=rpc.token:/etc/%N.token
-keeps_token LoadCredential= SetCredential=rpc.token:kept
+write_token older "$originals/rpc.token"
+keeps_token SetCredential=rpc.token:kept
+keeps_token "$(echo kept | inside systemd-creds encrypt --with-key=host --pretty --name=rpc.token - - 2>"$work/out")"
+keeps_token LoadCredential=rpc.token:/etc/hearsay.token LoadCredential= # as under Incus
 keeps_token LoadCredential=rpc.token:system.token # container_boot has given it to the system
 keeps_token LoadCredential=rpc.token:/run/credentials/@system/system.token
+
+# a reload that cannot renew a token fails, but applies the rest
+load_token_with LoadCredential=rpc.token:/etc/%N.token
+inside sed -i s/a1/b2/ "$settings"
+inside systemctl reload hearsay 2>/dev/null && show 'a reload succeeds although it cannot follow a specifier'
+inside hearsay members --rpc-auth kept | grep -q rack=b2 || show 'the reload has lost the token, or has not applied the tag'
+
+# the file counts under Incus, and if systemd keeps the runtime directory in another place
+for line in LoadCredential= RuntimeDirectoryPreserve=yes; do
+    renews_token "$line" "$originals/rpc.token"
+done
 
 # a token that is removed from its store ends
 write_token removed /etc/credstore/rpc.token

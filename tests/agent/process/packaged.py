@@ -17,6 +17,8 @@ from stage import Agent, call, play_side_by_side, within
 PACKAGING = Path(sys.path[0]).parents[2] / "packaging"
 PROGRAM = os.path.abspath(sys.argv[1])
 KEY, OTHER_KEY = "A" * 22 + "==", "B" * 21 + "A=="
+SECRETS = "cluster.key", "store.secret", "rpc.token", "http.token", "http-read.token", "http.key", "http.crt"
+INCUS = "LoadCredential=", "ImportCredential="  # the drop-in that every service gets there
 # The agent runs as our own user, who may lack the right to call setgroups. The test `driver unit` changes the user for real.
 SAME_USER = '#!/bin/sh\nwhile case $1 in -*) ;; *) false ;; esac; do shift; done\nexec "$@"\n'
 
@@ -31,8 +33,7 @@ class Service(Agent):
         for folder in self.etc, self.root / "lib/hearsay", self.root / "bin", self.root / "state":
             folder.mkdir(parents=True)
 
-        self.unit = self.fill("hearsay.service.in")
-        (self.root / "unit").write_text(self.unit)
+        self.unit, self.credentials = self.fill("hearsay.service.in"), {}
         (self.root / "bin/hearsay").symlink_to(PROGRAM)
         scripts = {"lib/hearsay/service": self.fill("service.sh.in"), "bin/systemctl": f"#!/bin/sh\ncat {self.root}/unit\n",
                    "bin/setpriv": SAME_USER}
@@ -61,13 +62,40 @@ class Service(Agent):
     def configure(self, name, **settings):
         self.write(f"{name}.json", json.dumps(settings))
 
-    def start(self, **variables):
+    def add_drop_in(self, *lines, **credentials):
+        """The credentials are what systemd makes of the lines. The test `driver unit` has the real one."""
+        self.unit += "\n".join(["[Service]", *lines, ""])
+        self.credentials.update(credentials)
+
+    def use_older_unit(self):
+        """An administrator's copy of the unit of 0.15.0."""
+        self.unit = re.sub(r"^ExecStartPre=.*", "", self.unit, flags=re.M)
+        for name in SECRETS:
+            content = (self.etc / name).read_text() if (self.etc / name).exists() else "\n"
+            self.add_drop_in(f"LoadCredential={name}:{self.etc}/{name}", f"SetCredential={name}:\\n", **{name: content})
+
+    def run_lines(self, setting, **variables):
+        (self.root / "unit").write_text(self.unit)
+        return self.shell("\n".join(re.findall(rf"^{setting}=\+?(.*)", self.unit, re.M)), **variables)
+
+    def prepare(self):
         for folder in self.root / "run", self.root / "credentials":
             shutil.rmtree(folder, ignore_errors=True)
             folder.mkdir(0o700)
-        for name, source in re.findall(r"^LoadCredential=(.*?):(.*)", self.unit, re.M):
-            (self.root / "credentials" / name).write_text(Path(source).read_text() if os.path.exists(source) else "\n")
+        for name, content in self.credentials.items():
+            (self.root / "credentials" / name).write_text(content)
+        return self.run_lines("ExecStartPre")
 
+    def refusal(self):
+        done = self.prepare()
+        if done.returncode == 0:
+            done = self.run_lines("ExecStart")
+        assert done.returncode == 1, done
+        return done.stderr
+
+    def start(self, **variables):
+        done = self.prepare()
+        assert done.returncode == 0, done.stderr
         self.process = self.stage.spawn(self.log, [self.root / "lib/hearsay/service"], {**self.variables, **variables})
         within(f"{self.name} answers", lambda: not self.runs() or self.call("info").returncode == 0)
         assert self.runs(), f"{self.name} did not start"
@@ -78,7 +106,7 @@ class Service(Agent):
         return self.start()
 
     def reload(self):
-        return self.shell("\n".join(re.findall(r"^ExecReload=\+?(.*)", self.unit, re.M)), MAINPID=str(self.process.pid))
+        return self.run_lines("ExecReload", MAINPID=str(self.process.pid))
 
     def accepts(self, token):
         connection = HTTPConnection(self.ip, 7380)
@@ -156,7 +184,119 @@ def the_stored_list_of_checksums_is_understood(stage):
     assert a.start().keys() == [KEY]
 
 
+# ---- where the secrets come from ----
+
+
+def every_secret_is_copied_also_under_incus(stage):
+    a = Service(stage)
+    a.add_drop_in(*INCUS)
+    for name in SECRETS:
+        a.write(name, f"the {name}\r\n\n")
+
+    assert a.prepare().returncode == 0
+    for name in SECRETS:
+        copy = a.root / "run" / name
+        assert copy.read_bytes() == (a.etc / name).read_bytes() and copy.stat().st_mode & 0o777 == 0o600, name
+
+
+def a_secret_that_cannot_be_copied_stops_the_start(stage):
+    a = Service(stage)
+    for name in SECRETS:
+        (a.etc / name).unlink(missing_ok=True)
+        (a.etc / name).symlink_to(stage.work / "unmounted")
+        assert f"cannot copy {a.etc}/{name}" in a.refusal()
+        (a.etc / name).unlink()
+
+    (a.etc / "rpc.token").mkdir()
+    assert f"cannot copy {a.etc}/rpc.token" in a.refusal()
+
+
+def blank_files_are_no_secrets(stage):
+    a = Service(stage)
+    a.write("rpc.token", " \r\n")
+    (a.etc / "store.secret").symlink_to("/dev/null")
+    assert a.start().reload().returncode == 0
+
+    a.use_older_unit()
+    a.credentials["rpc.token"] = " \r\n"
+    assert a.restart().reload().returncode == 0
+
+
+def a_line_that_incus_has_cancelled_still_wins_or_stops_the_start(stage):
+    a, other = Service(stage), stage.work / "other.token"
+    a.add_drop_in(f"LoadCredential=http.token:{other}", *INCUS)
+    assert "cannot get the credential http.token" in a.refusal()
+
+    other.write_text("first")
+    assert a.start().accepts("first") and not a.accepts((a.etc / "http.token").read_text())
+    other.write_text("second")
+    assert a.reload().returncode == 0 and a.accepts("second")
+
+    a.stop()
+    unit = a.unit
+    for line in "LoadCredential=rpc.token:/etc/%H.token", "ImportCredential=rpc.*":
+        a.unit = unit
+        a.add_drop_in(line, *INCUS)
+        assert "cannot get the credential rpc.token" in a.refusal()
+
+
+def an_older_unit_works_but_does_not_start_without_its_secrets(stage):
+    a = Service(stage)
+    a.use_older_unit()
+    assert a.start().accepts((a.etc / "http.token").read_text())
+    a.write("http.token", "new")
+    assert a.reload().returncode == 0 and a.accepts("new")
+
+    a.stop()
+    a.add_drop_in(*INCUS, **dict.fromkeys(SECRETS, "\n"))
+    advice = a.refusal()
+    assert f"has not handed over {a.etc}/cluster.key" in advice
+
+    a.add_drop_in(re.search("'(ExecStartPre=.*?)'", advice)[1].replace("%n", "hearsay.service"))
+    assert a.start().accepts("new")
+
+
 # ---- reloads ----
+
+
+def a_reload_that_cannot_renew_a_credential_keeps_it_and_fails_after_the_rest(stage):
+    lines = ("LoadCredential=http.token:/etc/%H.token", "ImportCredential=http.token", "ImportCredential=http.t*",
+             "ImportCredential=shop.token:http.token", r"SetCredential=http.token:k\x65pt")
+    for number, line in enumerate((*lines, lines[1]), 1):
+        a = Service(stage, number)
+        if number > len(lines):
+            (a.etc / "http.token").unlink()
+            a.use_older_unit()
+        a.add_drop_in(line, **{"http.token": "kept"})
+        a.start().write("http-read.token", "reader")
+
+        done = a.reload()
+        assert done.returncode == 1 and "renew the credential http.token. If it has changed, restart" in done.stderr, done
+        assert a.accepts("kept") and a.accepts("reader"), line
+        a.stop()
+
+
+def the_credentials_of_other_programs_do_not_matter(stage):
+    a = Service(stage)
+    a.add_drop_in("ImportCredential=shop.*", "LoadCredential=shop:/etc/%H", "# LoadCredential=http.token:/etc/%H", shop="secret")
+    assert a.start().reload().returncode == 0
+
+
+def a_reload_takes_a_credential_that_was_set_anew(stage):
+    a = Service(stage)
+    a.add_drop_in("SetCredential=http.token:first", **{"http.token": "first"})
+    assert a.start().reload().returncode == 0 and a.accepts("first")
+
+    a.add_drop_in(r"SetCredential=http.token:second\n")
+    assert a.reload().returncode == 0 and a.accepts("second") and not a.accepts("first")
+
+
+def the_removed_file_of_a_drop_in_revives_no_older_token(stage):
+    a, other = Service(stage), stage.work / "other.token"
+    a.write("http-read.token", "older")
+    a.add_drop_in(f"LoadCredential=http-read.token:{other}", **{"http-read.token": "newer"})
+    assert a.start().accepts("newer")
+    assert a.reload().returncode == 1 and not a.accepts("newer") and not a.accepts("older")
 
 
 def a_reload_returns_when_the_settings_are_in_force(stage):
@@ -204,6 +344,10 @@ def a_token_ends_when_its_file_is_removed(stage):
     (a.etc / "http-read.token").unlink()
     assert a.reload().returncode == 0 and not a.accepts("reader")
 
+    (a.etc / "http.token").unlink()
+    done = a.reload()
+    assert done.returncode == 1 and "refuses all requests until a restart: http_token" in done.stderr, done
+
 
 def an_agent_that_cannot_answer_still_gets_the_signal(stage):
     a = Service(stage).start()
@@ -237,6 +381,15 @@ play_side_by_side([
     a_host_of_an_older_package_keeps_its_key_and_reports_the_setting,
     a_chosen_file_wins_and_only_another_value_is_reported,
     the_stored_list_of_checksums_is_understood,
+    every_secret_is_copied_also_under_incus,
+    a_secret_that_cannot_be_copied_stops_the_start,
+    blank_files_are_no_secrets,
+    a_line_that_incus_has_cancelled_still_wins_or_stops_the_start,
+    an_older_unit_works_but_does_not_start_without_its_secrets,
+    a_reload_that_cannot_renew_a_credential_keeps_it_and_fails_after_the_rest,
+    the_credentials_of_other_programs_do_not_matter,
+    a_reload_takes_a_credential_that_was_set_anew,
+    the_removed_file_of_a_drop_in_revives_no_older_token,
     a_reload_returns_when_the_settings_are_in_force,
     a_reload_fails_if_the_agent_rejects_the_files,
     a_token_ends_also_if_the_reload_fails_for_another_setting,
