@@ -5,6 +5,7 @@
  */
 #include "cli/kv/kv.h"
 
+#include "cli/base/plain.h"
 #include "cli/base/value.h"
 #include "cli/kv/sweep.h"
 #include "common/rpc/fields.h"
@@ -71,8 +72,60 @@ static int run_put(int count, char **arguments)
     return read_flags(key) && read_value(count, arguments, &value) ? ask("kv-put", key, &value) : EXIT_FAILED;
 }
 
-static int delete_prefix(struct hearsay_bytes prefix)
+/* ---- a prefix ---- */
+
+struct key_search {
+    size_t prefix_size;
+    bool wants_folder; /* a key below PREFIX/, and otherwise one beside that folder */
+    char *found;
+};
+
+static bool look_at_key(void *context, const struct kv_item *item)
 {
+    struct key_search *search = context;
+    if (item->key.size == search->prefix_size || bytes_begin_with(item->key, HEARSAY_SERVICE_PREFIX)) {
+        return true;
+    }
+
+    bool is_in_folder = item->key.data[search->prefix_size] == '/';
+    if (is_in_folder == search->wants_folder) {
+        search->found = plain_tame_copy(item->key);
+    }
+    return search->found == nullptr;
+}
+
+/* False after saying why. */
+static bool search_keys(const char *prefix, struct key_search *search)
+{
+    return kv_walk(bytes_of_string(prefix), false, look_at_key, search) || search->found != nullptr;
+}
+
+/* "tenants/9" probably means the folder "tenants/9/", but also matches "tenants/90/". False after saying why. */
+static bool check_unambiguous(const char *prefix)
+{
+    size_t size = strlen(prefix);
+    if (prefix[size - 1] == '/' || size >= KV_KEY_MAX) {
+        return true;
+    }
+
+    char folder[KV_KEY_MAX + 1];
+    snprintf(folder, sizeof folder, "%s/", prefix);
+    struct key_search below = {.prefix_size = size, .wants_folder = true}, beside = {.prefix_size = size};
+    bool is_clear = search_keys(folder, &below) && (below.found == nullptr || search_keys(prefix, &beside));
+    if (beside.found != nullptr) {
+        is_clear = COMMAND_FAIL_FALSE("nothing was deleted, because '%s' matches both '%s' and '%s'. To delete only the folder, write '%s'"
+                                      " with its slash. To delete all of them, delete that folder first",
+                                      prefix, below.found, beside.found, folder);
+    }
+
+    free(beside.found);
+    free(below.found);
+    return is_clear;
+}
+
+static int delete_prefix(const char *argument)
+{
+    struct hearsay_bytes prefix = bytes_of_string(argument);
     if (prefix.size == 0) {
         return COMMAND_USAGE("the prefix is empty and would match every key, so nothing was deleted; is a variable unset?");
     }
@@ -80,7 +133,7 @@ static int delete_prefix(struct hearsay_bytes prefix)
         return command_fail("keys that begin with " HEARSAY_SERVICE_PREFIX " are written by services: use hearsay service deregister");
     }
 
-    if (!read_flags(prefix) || !kv_await_complete(timeout_ms, "nothing was deleted", &(bool){false})) {
+    if (!read_flags(prefix) || !kv_await_complete(timeout_ms, "nothing was deleted", &(bool){false}) || !check_unambiguous(argument)) {
         return EXIT_FAILED;
     }
 
@@ -101,7 +154,7 @@ static int run_delete(char *argument)
 {
     struct hearsay_bytes key = bytes_of_string(argument);
     if (is_prefix) {
-        return delete_prefix(key);
+        return delete_prefix(argument);
     }
     return read_flags(key) ? ask("kv-delete", key, NULL) : EXIT_FAILED;
 }
@@ -146,7 +199,7 @@ const struct command command_kv_delete = {
     .text =
         "  Deletes an entry everywhere. A missing key is not an error, since another agent may have one that this agent has not received yet.\n"
         "  With --prefix, it deletes what `kv list KEY` shows, except the entries of services. If the agent lacks entries, it waits\n"
-        "  for --timeout, and then fails without deleting any.\n\n"
+        "  for --timeout, and then fails without deleting any. It also refuses KEY if that matches both the folder KEY/ and keys beside it.\n\n"
         "    hearsay kv delete session/42\n"
         "    hearsay kv delete --prefix --copies 2 session/\n",
     .flags = delete_flags,

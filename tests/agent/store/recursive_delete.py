@@ -53,6 +53,33 @@ def the_command_deletes_a_prefix_and_nothing_else(stage: Stage) -> None:
     assert keys_of(a) == NEIGHBOURS | services
 
 
+def the_command_refuses_a_folder_without_its_slash(stage: Stage) -> None:
+    a = Agent(stage, "a", 1).start()
+    folder = {f"tenants/9/{i}" for i in range(3000)}  # several pages lie before the neighbour
+    neighbours = {"tenants/90/plan", "app-old", "app/", "x/1", "x\x1b"}
+    fill(stage, a, folder | neighbours)
+
+    for prefix, named in ("tenants/9", ("tenants/9/0", "tenants/90/plan")), ("app", ("app/", "app-old")), ("x", ("x/1", "x?")):
+        done = a.call("kv delete", "--prefix", prefix)
+        assert done.returncode == 1 and "both '%s' and '%s'" % named in done.stderr and f"write '{prefix}/'" in done.stderr, done
+    assert keys_of(a) == folder | neighbours
+
+    assert a.run("kv delete", "--prefix", "tenants/9/") == "3000 entries deleted\n"
+    assert keys_of(a) == neighbours
+
+
+def the_command_deletes_an_unambiguous_prefix_without_a_slash(stage: Stage) -> None:
+    a = Agent(stage, "a", 1).start()
+    a.run("service register", "web", "--port", "80")
+    within("the service has its key", lambda: keys_of(a))
+    services = keys_of(a)
+
+    for prefix, endings in ("tmp", ["1", "2/a"]), ("app", ["", "/", "/a"]), ("_service", ["s"]), ("k" * 512, [""]), ("k" * 511, ["/"]):
+        fill(stage, a, {prefix + ending for ending in endings})
+        a.run("kv delete", "--prefix", prefix)
+        assert keys_of(a) == services, prefix
+
+
 def the_command_waits_for_its_copies(stage: Stage) -> None:
     a = Agent(stage, "a", 1).start()
     b = Agent(stage, "b", 2, "--join", a.ip).start()
@@ -76,4 +103,5 @@ def the_command_refuses_an_incomplete_store(stage: Stage) -> None:
 
 
 play([all_pages_are_deleted_for_good, the_command_deletes_a_prefix_and_nothing_else, the_command_waits_for_its_copies,
+      the_command_refuses_a_folder_without_its_slash, the_command_deletes_an_unambiguous_prefix_without_a_slash,
       the_command_refuses_an_incomplete_store])
