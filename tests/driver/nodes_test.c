@@ -110,13 +110,19 @@ static void what_is_advertised_may_be_a_name(void **state)
     struct hearsay_uv_options options;
     struct hearsay_address bound, advertised;
     char text[64];
-    static const char *const places[][2] = {{"localhost", "127.0.0.1:7946"}, {"127.0.0.9:5000", "127.0.0.9:5000"}};
-    for (unsigned i = 0; i < 2; i++) {
+    static const struct {
+        const char *given, *host;
+        uint16_t port; /* 0 = the bound one */
+    } places[] = {{"localhost", "127.0.0.1", 0}, {"127.0.0.9", "127.0.0.9", 0}, {"localhost:7946", "127.0.0.1", 7946},
+                  {"127.0.0.9:5000", "127.0.0.9", 5000}};
+    for (unsigned i = 0; i < sizeof places / sizeof places[0]; i++) {
+        char wanted[64];
         world_options(w, i, &options, "a", "127.0.0.1:0");
-        options.advertise = places[i][0];
+        options.advertise = places[i].given;
         hearsay_uv_bound(world_start(w, i, &options)->uv, &bound, &advertised);
         hearsay_address_text(&advertised, text, sizeof text);
-        assert_true(strcmp(text, places[i][1]) == 0 || strcmp(text, "[::1]:7946") == 0);
+        snprintf(wanted, sizeof wanted, "%s:%u", places[i].host, places[i].port != 0 ? places[i].port : bound.port);
+        assert_string_equal(text, wanted);
     }
     options.advertise = "no such.host";
     char error[200];

@@ -58,6 +58,11 @@ class Start(NodeTest):
         self.assertRaisesRegex(hearsay.Error, "needs the cluster's key", hearsay.Node, "a", advertise="none")
         self.assertEqual(self.start("a", advertise="192.0.2.1:7946").address, "192.0.2.1:7946")
 
+    def test_an_advertised_address_without_a_port_has_the_bound_one(self) -> None:
+        with hearsay.Node("a", bind=f"{NET}.1:0", advertise=f"{NET}.1") as one:
+            with hearsay.Node("b", bind=f"{NET}.2:7950", advertise=f"{NET}.2") as other:
+                self.assertEqual((other.address, other.join(one.address)), (f"{NET}.2:7950", 1))
+
     def test_the_library_decides_whether_advertise_stands_for_loopback(self) -> None:
         for advertise in "", ":7999", "0.0.0.0", "127.0.0.0/8":  # they would all take the port of 127.0.0.1, which tests must leave free
             with mock.patch("hearsay.node.create_settings", side_effect=InterruptedError) as create:

@@ -425,6 +425,23 @@ def a_network_keeps_its_address_and_takes_a_port(lab):
     assert not a.logged("waiting for up to")
 
 
+def an_advertised_address_has_the_bound_port_except_under_the_name_serf(lab):
+    a, serf, file = Machine(lab, "a", "eth0 lan 10.1.0.5/24 fd00::5/64"), lab.work / "serf", lab.work / "advertise.json"
+    serf.symlink_to(PROGRAM)
+    file.write_text('{"advertise": "10.1.0.5"}')
+    for flags, ours, serfs in (("--advertise 10.1.0.5", "10.1.0.5:7950", "10.1.0.5:7946"),
+                               (f"--config-file {file}", "10.1.0.5:7950", "10.1.0.5:7946"),
+                               ("--advertise fd00::5", "[fd00::5]:7950", "[fd00::5]:7946"),
+                               ("--advertise [fd00::5]:7946", "[fd00::5]:7946", "[fd00::5]:7946"),
+                               ("--advertise 10.1.0.0/24", "10.1.0.5:7950", "10.1.0.5:7950"),
+                               ("--advertise=", ":7950", ":7950")):
+        for program, wanted in (PROGRAM, ours), (serf, serfs):
+            a.process = a.spawn(program, "agent", "--node", "a", "--bind", "[::]:7950", *flags.split())
+            a.await_start()
+            assert wanted in a.run("members"), (program, flags)
+            a.stop(signal.SIGKILL)
+
+
 def a_network_skips_a_floating_address(lab):
     a = Machine(lab, "a", "eth0 lan 10.0.0.100/32").start_with_data("--bind", "10.0.0.0/24")
     await_record(a, "10.0.0.100")
@@ -509,7 +526,8 @@ QUICK = [a_server_serves_a_container_and_then_returns, a_visitor_that_stays_does
          the_route_to_a_seed_moves_nobody, an_agent_waits_for_its_network_and_follows_it, a_network_keeps_its_address_and_takes_a_port,
          mistakes_fail_at_once_and_a_signal_ends_the_wait, discovery_follows_bind, the_default_applies_without_the_flag_or_the_link,
          many_ipv6_addresses_cost_little, a_bound_node_never_advertises_its_other_card, the_wait_names_the_card_that_lacks_the_network,
-         a_network_skips_a_floating_address, a_short_job_finds_the_seed_where_the_last_one_did, discovery_needs_no_default_route]
+         a_network_skips_a_floating_address, a_short_job_finds_the_seed_where_the_last_one_did, discovery_needs_no_default_route,
+         an_advertised_address_has_the_bound_port_except_under_the_name_serf]
 SLOW = [the_recipe_for_an_overlay_works, the_wait_ends_after_a_minute, a_lossy_wan_moves_nobody, only_a_record_outlasts_a_blocked_lan,
         blocked_udp_moves_nobody, a_seed_returns_to_its_lan_after_a_visitor_on_the_overlay, a_seed_returns_to_its_lan_after_a_restart_too,
         a_private_card_is_taken_only_on_request, a_first_node_without_seeds_moves_too, a_program_follows_the_same_table,
@@ -524,5 +542,5 @@ WITHOUT_WITNESS = [the_recipe_for_an_overlay_works, a_seed_returns_to_its_lan_af
                    the_wait_names_the_card_that_lacks_the_network, a_network_skips_a_floating_address,
                    a_server_serves_a_container_and_then_returns, a_visitor_on_the_lan_leaves_an_overlay_alone,
                    a_short_job_finds_the_seed_where_the_last_one_did, a_job_that_never_stays_reaches_the_seed_from_its_second_run,
-                   discovery_needs_no_default_route]
+                   discovery_needs_no_default_route, an_advertised_address_has_the_bound_port_except_under_the_name_serf]
 WITNESSED = [test for test in QUICK + SLOW if test not in WITHOUT_WITNESS]
