@@ -109,13 +109,13 @@ def runs(pid_file: Path) -> bool:
 def under_busybox_the_timeout_ends_an_orphan_and_spares_its_daemon(stage: Stage) -> None:
     work, tools = stage.work, stage.work / "tools"
     tools.mkdir()
-    for name in "sh", "cat", "grep", "ls", "readlink", "sleep", "tr":
+    for name in "sh", "cat", "sed", "sleep", "tr":
         (tools / name).symlink_to(str(shutil.which("busybox")))
     place = Path("/bin").resolve()
     mount(stage, place, "-t", "overlay", "-o", f"lowerdir={tools}:{place}", "none")
 
     daemon = write_script(work / "daemon", f"echo $$ >{work}/daemon.pid; while sleep 1; do :; done")
-    deploy = write_script(work / "deploy", f"{daemon} &\necho $$ >{work}/deploy.pid; sleep 999; echo done")
+    deploy = write_script(work / "deploy", f"setsid {daemon} &\nsleep 999 & echo $! >{work}/job.pid\necho $$ >{work}/deploy.pid; sleep 999; echo done")
     (work / "settings.json").write_text('{"handler_timeout": "8s"}')
     a = Agent(stage, "a", 1, "--config-file", f"{work}/settings.json", "--data-dir", f"{work}/a",
               "--event-handler", f"user=flock {work}/lock {deploy}").start()
@@ -124,7 +124,7 @@ def under_busybox_the_timeout_ends_an_orphan_and_spares_its_daemon(stage: Stage)
     a.run("members")  # the agent tells its keeper of a script only after it has started it
 
     a.stop(signal.SIGKILL)
-    within("the timeout has ended the script", lambda: not runs(work / "deploy.pid"))
+    within("the timeout has ended the script and its job", lambda: not runs(work / "deploy.pid") and not runs(work / "job.pid"))
     throughout(3, "the daemon runs", lambda: runs(work / "daemon.pid"), pause_s=0.5)
 
 

@@ -8,6 +8,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <unistd.h>
 
 #define FILE_BYTES_MAX ((size_t)1 << 20)
@@ -95,4 +96,55 @@ void processes_visit_tree(pid_t pid, void (*visit)(void *context, pid_t pid), vo
         visit(context, tree.at[i]);
         add_children(&tree, tree.at[i]);
     }
+}
+
+/* ---- process groups ---- */
+
+/* The name comes first, because reading the arguments of a process that hangs on a disk can block. */
+static bool is_agent(pid_t pid)
+{
+    struct words name = processes_read(pid, "comm"), command = {};
+    if (name.count > 0 && (strncmp(name.at[0], "hearsay", strlen("hearsay")) == 0 || strcmp(name.at[0], "serf\n") == 0)) {
+        command = processes_read(pid, "cmdline");
+    }
+
+    bool is_found = command.count > 1 && strcmp(command.at[1], "agent") == 0;
+    lists_free_words(&command);
+    lists_free_words(&name);
+    return is_found;
+}
+
+/* Returns whether it has spared an agent. */
+static bool signal_members(pid_t group, int signal)
+{
+    DIR *processes = opendir("/proc");
+    if (processes == nullptr) {
+        return false;
+    }
+
+    bool has_agent = false;
+    for (const struct dirent *entry; (entry = readdir(processes)) != nullptr;) {
+        pid_t pid = (pid_t)strtol(entry->d_name, nullptr, 10);
+        if (pid <= 0 || getpgid(pid) != group) {
+            continue;
+        }
+
+        if (is_agent(pid)) {
+            has_agent = true;
+        } else if (signal != 0) {
+            kill(pid, signal);
+        }
+    }
+    closedir(processes);
+    return has_agent;
+}
+
+bool processes_group_has_agent(pid_t group)
+{
+    return signal_members(group, 0);
+}
+
+void processes_signal_all_but_agents(pid_t group, int signal)
+{
+    (void)signal_members(group, signal);
 }
