@@ -7,6 +7,8 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+from stage import sync_guard
+
 
 @functools.lru_cache
 def library(name: str) -> Path:
@@ -18,4 +20,4 @@ def library(name: str) -> Path:
 
 def preloading(name: str) -> list[str]:
     """The arguments for `env`."""
-    return [f"LD_PRELOAD={library(name)}", f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0"]
+    return [f"LD_PRELOAD={sync_guard()}:{library(name)}", f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0"]

@@ -1,29 +1,23 @@
 /* SPDX-License-Identifier: MIT
  *
- * See loop_guard.h. These take the place of the C library's functions of the same names, for this program and the libraries that it loads.
+ * See loop_guard.h.
  */
 #include "agent/base/loop_guard.h"
 
 #include "agent/base/turn_clock.h"
 #include "driver/input_limit.h"
 
+#include <dlfcn.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/syscall.h>
-#include <unistd.h>
 
-static _Thread_local bool is_guarded;
-
-__attribute__((visibility("default"))) int fsync(int fd)
+static void forbid_syncs(bool is_forbidden)
 {
-    CHECK(!is_guarded);
-    return (int)syscall(SYS_fsync, fd);
-}
-
-__attribute__((visibility("default"))) int fdatasync(int fd)
-{
-    CHECK(!is_guarded);
-    return (int)syscall(SYS_fdatasync, fd);
+    void (*forbid)(bool);
+    *(void **)&forbid = dlsym(RTLD_DEFAULT, "sync_guard_forbid");
+    if (forbid != nullptr) {
+        forbid(is_forbidden);
+    }
 }
 
 void loop_guard_begin(void)
@@ -33,12 +27,12 @@ void loop_guard_begin(void)
 #else
     const char *strict = getenv("HEARSAY_STRICT");
 #endif
-    is_guarded = strict != NULL;
-    input_limit_ns = is_guarded && strcmp(strict, "time") == 0 ? TURN_MOST_NS : 0;
+    forbid_syncs(strict != NULL);
+    input_limit_ns = strict != NULL && strcmp(strict, "time") == 0 ? TURN_MOST_NS : 0;
 }
 
 void loop_guard_end(void)
 {
-    is_guarded = false;
+    forbid_syncs(false);
     input_limit_ns = 0;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The loop's thread answers pings, so it may not wait for a disk. In debug builds, and in those for developers with HEARSAY_STRICT=1 in the
- * environment, a sync on that thread ends the agent, whoever called it: SQLite, too.
+ * The loop's thread answers pings, so it may not wait for a disk. The tests preload a library that ends the agent at a sync on that thread
+ * (tests/lib/sync_guard.c). In builds for developers, HEARSAY_STRICT turns that check on, and its value "time" also limits each input.
  */
 #ifndef HEARSAY_AGENT_LOOP_GUARD_H
 #define HEARSAY_AGENT_LOOP_GUARD_H
