@@ -74,8 +74,10 @@ static void as_list(struct hearsay_bytes bytes)
     struct incidents incidents;
     struct evidence *e = evidence_create("n1", 1000);
     e->focus = evidence_party(e, "n2");
-    evidence_read_bytes(e, "n1", bytes, 1000);
-    evidence_read_bytes(e, "n2", bytes, 1000);
+    json_t *document = json_loadb((const char *)bytes.data, bytes.size, 0, nullptr);
+    evidence_read(e, "n1", document, 1000);
+    evidence_read(e, "n2", document, 1000);
+    json_decref(document);
     for (uint32_t p = 0; p < e->party_count; p++) {
         e->parties[p].status = (bytes.size >> p % 8 & 1) != 0 ? HEARSAY_FAILED : HEARSAY_ALIVE;
     }

@@ -75,7 +75,7 @@ static struct sample read_sample(const char *path)
     }
     for (void *at = json_object_iter(documents); at != NULL; at = json_object_iter_next(documents, at)) {
         char *document = must(json_dumps(json_object_iter_value(at), 0));
-        evidence_read_bytes(s.evidence, json_object_iter_key(at), bytes_of_string(document), NOW_MS);
+        evidence_read(s.evidence, json_object_iter_key(at), json_object_iter_value(at), NOW_MS);
         (void)problem_set_add(&s.problems, json_object_iter_key(at), bytes_of_string(document), NOW_MS);
         free(document);
     }

@@ -146,13 +146,6 @@ void evidence_read(struct evidence *e, const char *member, const json_t *documen
     e->writes = writes > e->writes ? writes : e->writes;
 }
 
-void evidence_read_bytes(struct evidence *e, const char *member, struct hearsay_bytes document, int64_t written_ms)
-{
-    json_t *root = json_loadb((const char *)document.data, document.size, 0, NULL);
-    evidence_read(e, member, root, written_ms);
-    json_decref(root);
-}
-
 /* Those that the notes of its members are about, each once. */
 static void list_services(const struct evidence *e, const struct incident *incident, struct text *items)
 {

@@ -11,7 +11,6 @@
 
 /* Adds a member's document "problems", which it wrote at written_ms of the asker's clock. It leaves out what makes no sense. */
 void evidence_read(struct evidence *e, const char *member, const json_t *document, int64_t written_ms);
-void evidence_read_bytes(struct evidence *e, const char *member, struct hearsay_bytes document, int64_t written_ms);
 /* Appends the incidents as items of a JSON list. */
 void incidents_json(const struct incidents *all, struct text *items);
 
