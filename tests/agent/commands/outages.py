@@ -259,7 +259,8 @@ def a_vanished_service_is_a_problem_while_clients_ask_for_it(stage: Stage) -> No
         return sorted(problems(a, "clients-failing"))
 
     within("those that are asked for are named", lambda: ask() == wanted, seconds=120, pause_s=1)
-    assert failed(a, "no_instance") >= 15 and vanished(a) == wanted
+    assert failed(a, "no_instance") >= 15
+    within("the metrics also name the one that was never down", lambda: ask() and vanished(a) == [*wanted, "retired"], pause_s=1)
 
     a.register(*({"name": name, "port": 80} for name in wanted))
     within("it ends although they keep asking", lambda: not ask())
