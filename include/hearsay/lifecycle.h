@@ -68,8 +68,8 @@ struct hearsay_resolved_seed {
 };
 /* Answers HEARSAY_RESOLVE_SEED. */
 HEARSAY_API void hearsay_seed_resolved(struct hearsay_node *node, uint64_t now, const struct hearsay_resolved_seed *seed);
-/* Answers it instead if the lookup has shown that the name does not exist, as opposed to having failed. A new store on disk waits for
- * every seed, but the node that is first in its own list does not wait for such names. The arguments are as in hearsay_resolved_seed. */
+/* Answers it for a name that does not exist. That counts as a failed lookup, because the name of a stopped host may not exist either.
+ * The arguments are as in hearsay_resolved_seed. */
 HEARSAY_API void hearsay_seed_absent(struct hearsay_node *node, uint64_t now, uint32_t ticket, uint32_t number, const char *error,
                                      bool is_new);
 

@@ -230,16 +230,15 @@ static void give_names(struct story *c, nodes who, uint32_t own_place, bool is_a
     host_drain(host_of(c, who));
 }
 
-STORY(only_the_first_host_of_its_list_ignores_names_that_do_not_exist)
+STORY(a_name_without_an_address_keeps_every_host_waiting)
 {
     start_apart_with(c, 3, with_disk);
     give_names(c, n1, 0, true);
     give_names(c, n2, 1, true);
     give_names(c, n3, 0, false);
 
-    expect_ready_within(c, seconds(2), n1);
-    expect_wait(c, n2 | n3);
-    expect(c, shows_problem_after(c, seconds(10), n2, "store-waiting", "other.test"), "n2 names the seed");
+    expect_wait(c, n1 | n2 | n3);
+    expect(c, shows_problem_after(c, seconds(10), n1, "store-waiting", "other.test"), "n1 names the seed");
     expect(c, shows_problem_after(c, seconds(10), n3, "store-waiting", "other.test"), "n3 does so after a failed lookup");
 }
 
@@ -271,22 +270,75 @@ STORY(an_only_seed_whose_own_name_means_loopback_founds_a_cluster)
     expect_ready_within(c, seconds(2), n1 | n2);
 }
 
-/* The hosts are strangers to each other, so n1 learns of no address that it has not asked, as with forwarded addresses. */
-STORY(addresses_that_were_not_asked_do_not_count_as_silent)
+/* The only seed is a name that stands for these hosts. */
+static void give_name(struct story *c, nodes who, nodes hosts)
 {
-    struct hearsay_target targets[20];
-    start_apart_with(c, 1, with_disk);
-    start_apart(c, 20);
-    for (unsigned i = 0; i < 20; i++) {
-        targets[i] = (struct hearsay_target){.address = address_of(c, n(2 + i))};
+    struct hearsay_target targets[64];
+    struct hearsay_resolved_seed seed = {.targets = targets, .has_own = (hosts & who) != 0};
+    for (nodes next = n1; next <= hosts; next <<= 1) {
+        if ((hosts & ~who & next) != 0) {
+            targets[seed.target_count++] = (struct hearsay_target){.address = address_of(c, next)};
+        }
     }
 
-    struct hearsay_resolved_seed seed = {.targets = targets, .target_count = 20};
-    hearsay_set_join_interval(host_of(c, n1)->node, 600000);
-    expect(c, hearsay_add_seeds(AT(n1), HEARSAY_SEEDS_REPEATED, 1, true, false, &seed.ticket) == HEARSAY_OK, "it takes the seed");
-    hearsay_seed_resolved(AT(n1), &seed);
-    host_drain(host_of(c, n1));
+    hearsay_set_join_interval(host_of(c, who)->node, 600000);
+    expect(c, hearsay_add_seeds(AT(who), HEARSAY_SEEDS_REPEATED, 1, true, false, &seed.ticket) == HEARSAY_OK, "it takes the seed");
+    hearsay_seed_resolved(AT(who), &seed);
+    host_drain(host_of(c, who));
+}
+
+STORY(one_silent_address_of_a_name_keeps_new_disks_waiting)
+{
+    start_apart_with(c, 3, with_disk);
+    switch_off(c, n1);
+    give_name(c, n2, OLD_HOSTS);
+    give_name(c, n3, OLD_HOSTS);
+    expect_wait(c, n2 | n3);
+    expect(c, shows_problem_after(c, seconds(10), n2, "store-waiting", "1 of 3 has never answered (10."), "n2 names the address");
+
+    restart(c, n1);
+    give_name(c, n1, OLD_HOSTS);
+    expect_ready_within(c, seconds(5), OLD_HOSTS);
+}
+
+/* The hosts are strangers to each other, so n1 learns of no address that it has not asked, as with forwarded addresses. */
+static void begin_with_twenty_addresses(struct story *c, nodes silent)
+{
+    start_apart_with(c, 1, with_disk);
+    start_apart(c, 20);
+    switch_off(c, silent);
+    give_name(c, n1, from_to(2, 21));
+}
+
+STORY(a_new_disk_asks_all_addresses_of_a_name_in_its_first_round)
+{
+    begin_with_twenty_addresses(c, nobody);
     expect_ready_within(c, seconds(5), n1);
+}
+
+STORY(a_silent_address_among_many_is_not_overlooked)
+{
+    begin_with_twenty_addresses(c, n(2 + (unsigned)(story_seed(c) % 20)));
+    expect_wait(c, n1);
+}
+
+STORY(a_store_that_has_confirmed_a_write_in_its_cluster_does_not_wait_after_a_crash)
+{
+    start_apart_with(c, 3, with_disk);
+    give_seeds(c, OLD_HOSTS, OLD_HOSTS);
+    while (ready_among(c, n1) == nobody) {
+        advance(c, ms(1));
+    }
+
+    put(c, n1, "first");
+    while (!has(c, n1, "first")) {
+        advance(c, ms(1));
+    }
+
+    switch_off(c, n2 | n3);
+    restart_with_seeds(c, n1, OLD_HOSTS);
+    join(c, n1, start_apart_with(c, 1, with_disk));
+    expect_ready_within(c, seconds(15), n1);
 }
 
 STORY(stores_that_have_served_do_not_wait_even_if_they_are_empty)

@@ -8,12 +8,16 @@
 
 #include <hearsay/types.h>
 
+/* So many of so many seeds have never answered. Each address of a name counts. */
+struct unheard_seeds {
+    uint32_t count, of;
+};
+
 /* A node without configured seeds has all zeros. */
 struct seed_facts {
     uint32_t hosts, silent; /* silent: so many have never admitted this node, because they do not answer or have another key */
-    struct hearsay_address first_silent;
-    uint32_t unheard; /* entries of the list of which no address has ever admitted this node, or which have no address */
-    uint64_t digest;  /* of their addresses */
+    uint32_t unheard;       /* as silent, but with the addresses that were not asked yet, and with the names that have none */
+    uint64_t digest;        /* of their addresses */
     bool is_first_round;
     bool met_other_key; /* in this round or the one before */
     bool names_self;

@@ -50,29 +50,12 @@ const char *views_lost_source(const struct hearsay_node *node, bool *is_visitor)
 const struct seed_facts *views_awaited_seeds(const struct hearsay_node *node)
 {
     const struct standing *standing = &modules_of(node)->replication.store->standing;
-    bool misses_some = standing->seeds.silent > 0 || standing->seeds.unheard > 0;
-    return misses_some && standing_awaits_seeds(standing, &node->turn) ? &standing->seeds : NULL;
+    return standing->seeds.unheard > 0 && standing_awaits_seeds(standing, &node->turn) ? &standing->seeds : NULL;
 }
 
-uint32_t views_print_unheard_seeds(const struct hearsay_node *node, struct printer *p)
+struct unheard_seeds views_print_unheard_seeds(const struct hearsay_node *node, struct printer *p)
 {
-    const struct seed_list *list = rounds_configured_list(&node->rounds);
-    const char *separator = "";
-    for (uint32_t i = 0; list != nullptr && i < list->count; i++) {
-        const struct seed *seed = &list->seeds[i];
-        if (!seed_report_is_unheard(&node->rounds, list, seed)) {
-            continue;
-        }
-
-        char address[HEARSAY_ADDRESS_TEXT_MAX] = "a name that is still being looked up";
-        if (seed->count > 0) {
-            hearsay_address_text(&seed->addresses[0], address, sizeof address);
-        }
-        print_text(p, separator);
-        print_text(p, seed->error != nullptr ? seed->error : address);
-        separator = "; ";
-    }
-    return list == nullptr ? 0 : list->count;
+    return seed_report_unheard(&node->rounds, rounds_configured_list(&node->rounds), p);
 }
 
 const char *views_waiting_member(const struct hearsay_node *node)

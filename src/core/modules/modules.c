@@ -227,7 +227,10 @@ const char *modules_why_unready(const struct hearsay_node *node)
 void modules_after_readiness(struct hearsay_node *node, bool is_ready)
 {
     bool was_alone = node->readiness.phase == PHASE_ALONE;
+    enum phase phase = node->lifecycle.phase;
     if (standing_of(node) != NULL) {
-        standing_on_readiness(standing_of(node), &node->turn, is_ready, was_alone, node->lifecycle.phase == PHASE_JOINING);
+        standing_on_readiness(standing_of(node), &node->turn, is_ready, was_alone || phase == PHASE_ALONE,
+                              was_alone && phase == PHASE_JOINING);
+        node->rounds.asks_all = node->options.store_durable && modules_of(node)->replica->has_never_served;
     }
 }

@@ -15,7 +15,6 @@ struct lookup_answer {
     size_t count;
     const char *error; /* NULL if count > 0 */
     bool is_shortage;  /* nobody was asked, because this host has no thread, memory or descriptor left */
-    bool is_absent;    /* the name does not exist */
 };
 
 struct lookup;

@@ -16,7 +16,6 @@ struct names_found {
     struct hearsay_address *addresses;
     size_t count, capacity;
     bool is_shortage; /* this host lacked the memory, descriptors or thread to ask */
-    bool is_absent;   /* the answer was that the name does not exist, or has no address */
     char error[340];  /* what went wrong last, or ""; it may quote a name of 253 bytes */
 };
 
