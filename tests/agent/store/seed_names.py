@@ -1,45 +1,82 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# The host that is first among its seeds begins a store if the other names do not exist, but not if its name server is down.
+# A new store waits for every address of the names that are its seeds, but never for its own host.
 import os
+import socket
 import sys
-from pathlib import Path
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from own_host import enter, mount
-from stage import NET, Agent, Stage, need, play_side_by_side, within
+from stage import NET, Agent, Stage, play_side_by_side, within
 
 
-def first_host(stage: Stage, sources: str) -> Agent:
-    for name, text in {"hosts": f"{NET}.1 n1.test", "resolv.conf": "nameserver 127.0.0.1", "nsswitch.conf": f"hosts: {sources}"}.items():
-        (stage.work / name).write_text(text + "\n")
+def set_hosts(stage: Stage, *lines: str) -> None:
+    (stage.work / "hosts").write_text("".join(line + "\n" for line in lines))
+
+
+def use_hosts(stage: Stage, *lines: str) -> None:
+    set_hosts(stage, *lines)
+    (stage.work / "nsswitch.conf").write_text("hosts: files\n")
+    (stage.work / "host.conf").write_text("multi on\n")
+    for name in "hosts", "nsswitch.conf", "host.conf":
         mount(stage, os.path.realpath(f"/etc/{name}"), "--bind", stage.work / name)
 
-    seeds = "--retry-join", "n1.test", "--retry-join", "n2.test", "--retry-interval", "1s"
-    return Agent(stage, "n1", 1, "--data-dir", str(stage.work / "data"), *seeds).start()
+
+def start(stage: Stage, number: int, *seeds: str) -> Agent:
+    joins = [word for seed in seeds for word in ("--retry-join", seed)]
+    return Agent(stage, f"n{number}", number, "--data-dir", str(stage.work / f"data{number}"), "--retry-interval", "1s", *joins).start()
 
 
 def is_ready(agent: Agent) -> bool:
     return agent.call("status", "--ready").returncode == 0
 
 
-def without_name_servers_the_hosts_file_decides(stage: Stage) -> None:
-    agent = first_host(stage, "files")
+def waits_for(agent: Agent, seed: str) -> bool:
+    return any("never answered" in line and seed in line for line in agent.call("status").stdout.splitlines())
+
+
+def the_first_host_waits_for_a_name_that_does_not_exist(stage: Stage) -> None:
+    use_hosts(stage, f"{NET}.1 n1.test")
+    first = start(stage, 1, "n1.test", "n2.test")
+    within("it names the seed", lambda: waits_for(first, "n2.test"))
+    assert not is_ready(first)
+
+    set_hosts(stage, f"{NET}.1 n1.test", f"{NET}.2 n2.test")
+    start(stage, 2, "n1.test", "n2.test")
+    within("it is ready", lambda: is_ready(first))
+
+
+def an_address_counts_until_it_leaves_the_name(stage: Stage) -> None:
+    running = f"{NET}.1 seeds.test", f"{NET}.2 seeds.test"
+    use_hosts(stage, *running, f"{NET}.3 seeds.test")
+    agents = [start(stage, number, "seeds.test") for number in (1, 2)]
+    within("it names the address", lambda: waits_for(agents[0], f"{NET}.3"))
+    assert not any(map(is_ready, agents))
+
+    set_hosts(stage, *running)
+    within("both are ready", lambda: all(map(is_ready, agents)))
+
+
+def a_host_does_not_wait_for_its_own_names(stage: Stage) -> None:
+    host = socket.gethostname()
+    use_hosts(stage, f"{NET}.9 n1.example.test N1 {host}")
+    agent = start(stage, 1, "n1.example.test", "N1", host)
     within("it is ready", lambda: is_ready(agent))
 
 
-def a_later_source_does_not_hide_that_the_name_server_is_down(stage: Stage) -> None:
-    """Red Hat's "files dns myhostname" has such a source."""
-    need("dnsmasq")
-    agent = first_host(stage, "dns files")
-    within("it has decided", lambda: is_ready(agent) or "store-waiting" in agent.call("status").stdout)
-    assert not is_ready(agent)
-
-    stage.spawn("dnsmasq", ["dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-hosts", "--no-resolv", "--listen-address=127.0.0.1",
-                            "--bind-interfaces", "--local=/#/"])
-    within("it has learned that the name does not exist", lambda: is_ready(agent))
+def the_name_of_the_host_may_mean_a_second_agent(stage: Stage) -> None:
+    host = socket.gethostname()
+    use_hosts(stage, f"{NET}.1 {host}")
+    first = start(stage, 1)
+    second = start(stage, 2, host)
+    within("it has joined", lambda: first.ip in second.run("members"))
 
 
-enter("test -e /etc/nsswitch.conf")
-play_side_by_side([without_name_servers_the_hosts_file_decides, a_later_source_does_not_hide_that_the_name_server_is_down])
+enter("test -e /etc/nsswitch.conf -a -e /etc/host.conf")
+play_side_by_side([
+    the_first_host_waits_for_a_name_that_does_not_exist,
+    an_address_counts_until_it_leaves_the_name,
+    a_host_does_not_wait_for_its_own_names,
+    the_name_of_the_host_may_mean_a_second_agent,
+])
