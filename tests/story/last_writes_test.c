@@ -5,6 +5,7 @@
 #include "../lib/story.h"
 
 #include "core/base/bytes.h"
+#include <hearsay/lifecycle.h>
 #include <hearsay/store.h>
 
 #include <stdio.h>
@@ -102,6 +103,76 @@ static void finish_leave(struct story *c, nodes who, double most_s, bool warns)
     expect(c, has_warned == warns, warns ? "it warns of its writes" : "it does not warn");
     expect(c, hearsay_has_unconfirmed_writes(host_of(c, who)->node) == warns, "the call agrees with the event");
     switch_off(c, who);
+}
+
+static void third_has_disk(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->store_durable = number == 3;
+}
+
+/* n3 starts beside two members. Returns the ticket of its only seed, which the host has not resolved yet. */
+static uint32_t start_job(struct story *c, amend_options *amend)
+{
+    uint32_t ticket = 0;
+    start_stores(c, 2, with_store);
+    start_apart_with(c, 1, amend);
+    host_of(c, n3)->is_disk_sound = true;
+
+    struct host *job = host_of(c, n3);
+    expect(c, hearsay_add_seeds(job->node, host_now(job), HEARSAY_SEEDS_REPEATED, 1, true, false, &ticket) == HEARSAY_OK, "it has a seed");
+    return ticket;
+}
+
+static void leave_and_resolve_late(struct story *c, uint32_t ticket)
+{
+    leave(c, n3);
+    advance(c, seconds(3));
+
+    struct host *job = host_of(c, n3);
+    struct hearsay_target target = {.address = world_address(host_of(c, n1)->place)};
+    hearsay_seed_resolved(job->node, host_now(job), &(struct hearsay_resolved_seed){ticket, .targets = &target, .target_count = 1});
+    host_drain(job);
+    finish_leave(c, n3, WHOLE_LEAVE_S - 3, false);
+}
+
+STORY(a_write_survives_a_leave_during_the_lookup_of_the_seed)
+{
+    uint32_t ticket = start_job(c, with_store);
+    write_keys(c, n3, 0, 1);
+    leave_and_resolve_late(c, ticket);
+    expect_keys_within(c, seconds(10), n2, 1);
+}
+
+STORY(a_write_that_waits_for_the_disk_survives_a_leave_during_the_lookup_of_the_seed)
+{
+    uint32_t ticket = start_job(c, third_has_disk);
+    write_keys(c, n3, 0, 1);
+    leave_and_resolve_late(c, ticket);
+    expect_keys_within(c, seconds(10), n2, 1);
+}
+
+STORY(an_event_survives_a_leave_during_the_lookup_of_the_seed)
+{
+    uint32_t ticket = start_job(c, with_store);
+    send_event(c, n3, "done", "");
+    leave_and_resolve_late(c, ticket);
+    expect_heard_within(c, seconds(10), n1 | n2, "done");
+}
+
+STORY(only_a_job_with_news_waits_for_a_silent_name_server)
+{
+    (void)start_job(c, with_store);
+    leave(c, n3);
+    finish_leave(c, n3, 0.1, false);
+}
+
+STORY(a_job_warns_if_the_name_server_stays_silent)
+{
+    (void)start_job(c, with_store);
+    write_keys(c, n3, 0, 1);
+    leave(c, n3);
+    finish_leave(c, n3, WHOLE_LEAVE_S, true);
 }
 
 STORY(a_write_without_eager_copies_survives_a_leave)

@@ -337,7 +337,8 @@ STORY(a_store_that_has_confirmed_a_write_in_its_cluster_does_not_wait_after_a_cr
 
     switch_off(c, n2 | n3);
     restart_with_seeds(c, n1, OLD_HOSTS);
-    join(c, n1, start_apart_with(c, 1, with_disk));
+    start_apart_with(c, 1, with_disk);
+    join(c, n1, n4);
     expect_ready_within(c, seconds(15), n1);
 }
 

@@ -179,6 +179,7 @@ static bool hand_over(struct hearsay_node *node)
     bool awaits_writes = last_writes_hand_over(&store->last, turn, facts);
     node->leave.has_waited_for_writes |= awaits_writes && node->leave.stage == LEAVE_DRAINING;
     node->leave.has_unconfirmed_writes = last_writes_are_unconfirmed(&store->last);
+    node->leave.has_unsaved_writes = batches_left(&modules_of(node)->replica->batches) > 0;
     return must_wait || awaits_writes || eager_writes_are_setting_out(&store->eager, turn);
 }
 
