@@ -39,6 +39,40 @@ static struct hearsay_bytes tag_of(struct hearsay_bytes meta, struct hearsay_byt
     return bytes_of("", 0);
 }
 
+static bool strip_start(struct hearsay_bytes *text, const char *start)
+{
+    if (!bytes_begin_with(*text, start)) {
+        return false;
+    }
+    *text = bytes_of(text->data + strlen(start), text->size - strlen(start));
+    return true;
+}
+
+static bool strip_end(struct hearsay_bytes *text, char end)
+{
+    bool has_end = text->size > 0 && text->data[text->size - 1] == end;
+    text->size -= has_end;
+    return has_end;
+}
+
+/* `hearsay query --tag` writes a whole value as ^(?:VALUE)$. */
+static bool match_plain_text(struct hearsay_bytes wanted, struct hearsay_bytes value)
+{
+    bool is_first = strip_start(&wanted, "^");
+    bool is_last = strip_end(&wanted, '$');
+    if (strip_start(&wanted, "(?:") && !strip_end(&wanted, ')')) {
+        return false;
+    }
+
+    for (size_t start = 0, end = wanted.size; end <= value.size; start++, end++) {
+        bool may_lie_here = (!is_first || start == 0) && (!is_last || end == value.size);
+        if (may_lie_here && bytes_equal(bytes_of(value.data + start, wanted.size), wanted)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool filters_match(const struct hearsay_matcher *matcher, struct hearsay_bytes filters, struct hearsay_bytes name, struct hearsay_bytes meta)
 {
     struct reader r = serf_filters_begin(filters);
@@ -49,6 +83,8 @@ bool filters_match(const struct hearsay_matcher *matcher, struct hearsay_bytes f
             is_meant = is_named(filter.names, name);
         } else if (filter.type == SERF_FILTER_TAG && matcher->match != NULL) {
             is_meant = matcher->match(matcher->context, filter.expression, tag_of(meta, filter.tag));
+        } else if (filter.type == SERF_FILTER_TAG) {
+            is_meant = match_plain_text(filter.expression, tag_of(meta, filter.tag));
         }
         if (!is_meant) {
             return false;

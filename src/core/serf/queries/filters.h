@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Whom a query means: names, and regular expressions over tags. The core has no regular expressions; the host hands a matcher in, and without
- * one no member with a filter by tag is meant. Reference: serf query.go (shouldProcessQuery).
+ * one an expression is plain text with an optional ^ and $. Reference: serf query.go (shouldProcessQuery).
  */
 #ifndef HEARSAY_SERF_FILTERS_H
 #define HEARSAY_SERF_FILTERS_H
