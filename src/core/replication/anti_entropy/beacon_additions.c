@@ -4,6 +4,7 @@
  */
 #include "core/replication/anti_entropy/beacon_additions.h"
 
+#include "core/replication/anti_entropy/fill.h"
 #include "core/store/deletes/purge.h"
 
 /* Epochs need the wall clock, and a purge changes the tree bit by bit. */
@@ -51,6 +52,11 @@ bool beacon_additions_may_compare(const struct beacons *b, uint32_t peer)
 }
 
 /* Once all peers are known to have a delete, its tombstone may be purged. */
+bool beacon_additions_need_fill(const struct beacons *b, const struct store_message_beacon *theirs)
+{
+    return fill_is_needed(b->repair, theirs);
+}
+
 void beacon_additions_on_equal(struct beacons *b, const struct turn *turn, uint32_t peer, uint32_t epoch)
 {
     replica_on_equal(b->exchange->replica, turn, b->exchange->peers.list[peer].digest, epoch);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Decides from which site an almost empty node copies the whole store. Such a copy is called a *fill*.
+ * Decides from which site an almost empty node copies the whole store.
  */
 #ifndef HEARSAY_REPLICATION_FILL_SOURCE_H
 #define HEARSAY_REPLICATION_FILL_SOURCE_H
