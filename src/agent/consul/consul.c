@@ -91,7 +91,11 @@ static void reply_fired(struct call *call, struct op_result result)
 
 static void answer_event(struct call *call)
 {
-    ops_send_event(&(struct event_request){.name = call->name, .payload = call->request->body}, call_op(call, reply_fired));
+    struct event_request event = {.name = call->name, .payload = call->request->body, .follows_writes = true, .skips_head_start = true};
+    call_switch(call, "after_writes", &event.follows_writes, "after_writes is true or false");
+    if (!call_has_fault(call)) {
+        ops_send_event(&event, call_op(call, reply_fired));
+    }
 }
 
 /* ---- routes ---- */
@@ -136,7 +140,7 @@ static const struct route routes[] = {
     {"GET", "/v1/agent/members", answer_members, "", ROUTE_STRICT, RIGHT_OBSERVE},
     {"GET", "/v1/status/leader", answer_leader, "", ROUTE_STRICT, RIGHT_OBSERVE},
     {"GET", "/v1/status/peers", answer_leader, "", ROUTE_STRICT, RIGHT_OBSERVE},
-    {"PUT", "/v1/event/fire/", answer_event, "", ROUTE_STRICT, RIGHT_EVENT},
+    {"PUT", "/v1/event/fire/", answer_event, "after_writes", ROUTE_STRICT, RIGHT_EVENT},
     {0},
 };
 

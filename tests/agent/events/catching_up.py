@@ -8,6 +8,7 @@ import re
 import shutil
 import signal
 import sys
+import threading
 import time
 from pathlib import Path
 
@@ -143,6 +144,20 @@ def the_handler_of_a_host_that_was_cut_off_finds_the_write(stage: Stage) -> None
     assert len(stale) <= 1, stale  # a head start is no promise
 
 
+def the_handler_finds_a_write_that_a_short_outage_has_swallowed(stage: Stage) -> None:
+    """The host cannot tell such an outage from a healthy link, so only the sender can hold the event."""
+    a, b, _ = cluster(stage, script=f"echo $(cat) $({sys.argv[1]} kv get --rpc-addr {NET}.1 release)")
+    for count in range(1, 6):
+        within("a is healthy", lambda: health_score(a) == 0)
+        cut(a)
+        outage = threading.Timer(0.9, mend, [TABLE])
+        outage.start()
+        b.run("kv put", "release", f"v{count}")
+        b.run("event", "deploy", f"v{count}")
+        outage.join()
+        assert within("the handler has run", lambda: got(stage)[count - 1:]) == [f"v{count} v{count}"]
+
+
 def a_host_that_has_just_reconnected_holds_a_fresh_event(stage: Stage) -> None:
     a, b, _ = cluster(stage, script="date +%s.%N")
     cut(a)
@@ -190,5 +205,6 @@ play_side_by_side([
     missed_events_run_in_the_order_of_sending, a_stop_runs_the_events_that_wait, the_events_that_wait_survive_a_crash,
     a_stored_journal_has_its_events_run_once_and_in_order, a_stream_that_resumes_meanwhile_gets_each_once,
     the_handler_of_a_host_that_was_cut_off_finds_the_write, a_host_that_has_just_reconnected_holds_a_fresh_event,
-    so_does_a_host_that_was_frozen, a_host_that_does_not_probe_holds_no_fresh_event,
+    the_handler_finds_a_write_that_a_short_outage_has_swallowed, so_does_a_host_that_was_frozen,
+    a_host_that_does_not_probe_holds_no_fresh_event,
     *[the_last_release_runs_them_after_a_crash] * ("HEARSAY_LAST" in os.environ)])
