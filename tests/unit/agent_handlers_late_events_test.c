@@ -18,6 +18,8 @@ static uint64_t last_age_ms;
 static uint64_t recovery_end_ms;
 static bool has_just_resumed;
 
+static uint64_t return_ms;
+
 static void deliver(void *, const struct hearsay_event *event)
 {
     text_printf(&told, "%s%s", told.size == 0 ? "" : " ", event->name == nullptr ? hearsay_event_text(event->type) : event->name);
@@ -34,11 +36,18 @@ static bool was_frozen(void *)
     return has_just_resumed;
 }
 
+static uint64_t returned_at(void *)
+{
+    return return_ms;
+}
+
 static int set_up(void **)
 {
     late = (struct late_events){
         .period_ms = 3000, .quiet_ms = 1000, .self = "self", .deliver = deliver, .recovered_at = recovered_at, .was_frozen = was_frozen};
+    late.returned_at = returned_at;
     has_just_resumed = false;
+    return_ms = 0;
     recovery_end_ms = 0;
     return 0;
 }
@@ -86,14 +95,47 @@ static void a_node_that_has_lost_packets_holds_fresh_events_too(void **)
     assert_int_equal(late_events_due_ms(&late), 1700);
 }
 
-static void only_small_events_with_numbers_wait(void **)
+static struct hearsay_event large_event(const char *name, uint64_t age_ms)
+{
+    return (struct hearsay_event){.type = HEARSAY_USER_EVENT, .from = "a", .name = name, .life = 2, .age_us = age_ms * 1000};
+}
+
+static void only_events_with_numbers_wait(void **)
 {
     arrive(10, event_of("a", "late", 9000, 1));
-    arrive(10, (struct hearsay_event){.type = HEARSAY_USER_EVENT, .from = "a", .name = "large", .life = 2, .age_us = 9000000});
     arrive(10, (struct hearsay_event){.type = HEARSAY_USER_EVENT, .name = "serfs"});
     arrive(10, (struct hearsay_event){.type = HEARSAY_MEMBER_JOIN});
 
-    expect("large serfs member-join");
+    expect("serfs member-join");
+}
+
+static void a_large_event_is_late_only_if_it_was_sent_before_the_return(void **)
+{
+    return_ms = 50000;
+    arrive(60000, event_of("a", "small", 9000, 1));
+    arrive(60000, large_event("slow", 9000));
+    expect("slow");
+
+    arrive(60000, large_event("missed", 11000));
+    arrive(60000, large_event("fresh", 0));
+    expect("");
+
+    late_events_release(&late, 61000);
+    expect("missed small fresh");
+}
+
+static void large_payloads_end_the_wait(void **)
+{
+    static const uint8_t payload[1 << 20];
+    struct hearsay_event event = large_event("large", 0);
+    event.payload = (struct hearsay_bytes){payload, sizeof payload};
+
+    recovery_end_ms = 10;
+    for (size_t bytes = 0; bytes < LATE_BYTES_MAX; bytes += sizeof payload) {
+        expect("");
+        arrive(10, event);
+    }
+    assert_int_equal(late_events_due_ms(&late), 0);
 }
 
 static void without_a_period_only_the_order_makes_an_event_wait(void **)
@@ -225,7 +267,9 @@ int main()
     const struct CMUnitTest tests[] = {
         TEST(fresh_events_and_our_own_pass),
         TEST(a_node_that_has_lost_packets_holds_fresh_events_too),
-        TEST(only_small_events_with_numbers_wait),
+        TEST(only_events_with_numbers_wait),
+        TEST(a_large_event_is_late_only_if_it_was_sent_before_the_return),
+        TEST(large_payloads_end_the_wait),
         TEST(without_a_period_only_the_order_makes_an_event_wait),
         TEST(only_late_events_prolong_the_wait_and_only_up_to_the_period),
         TEST(senders_are_merged_in_the_order_of_sending),

@@ -49,7 +49,8 @@ void recovery_open(struct recovery *r, const struct agent *agent)
 {
     *r = (struct recovery){.agent = agent,
                            .probe_interval_ms = setup_number(agent->config, "probe_interval_ms"),
-                           .pauses = hearsay_counters(agent->node)->pauses};
+                           .pauses = hearsay_counters(agent->node)->pauses,
+                           .met_at = uv_now(agent->loop)};
 
     uv_prepare_init(agent->loop, &r->before_sleep);
     r->before_sleep.data = r;
@@ -79,6 +80,18 @@ uint64_t recovery_end_ms(struct recovery *r)
 
     look(r);
     return now < r->ends_at ? r->ends_at : r->score > 0 ? now : 0;
+}
+
+void recovery_on_join(struct recovery *r)
+{
+    if (r->agent != nullptr) {
+        r->met_at = uv_now(r->agent->loop);
+    }
+}
+
+uint64_t recovery_returned_ms(const struct recovery *r)
+{
+    return r->ends_at > r->met_at ? r->ends_at : r->met_at;
 }
 
 bool recovery_was_frozen(struct recovery *r)

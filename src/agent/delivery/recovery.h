@@ -18,6 +18,7 @@ struct recovery {
     uint64_t heard_at, probed_at;     /* the last packet, and the first probe since then or 0 */
     uint64_t ends_at;                 /* the second after a silence or a pause */
     uint64_t thaw_ends_at;            /* the second after a pause */
+    uint64_t met_at;                  /* the start, or the last join of a member */
     uint64_t score, score_read_at;
 };
 
@@ -26,6 +27,10 @@ void recovery_open(struct recovery *r, const struct agent *agent);
 void recovery_close(struct recovery *r);
 /* Until when, as far as the node knows now; 0 = it is healthy. */
 [[nodiscard]] uint64_t recovery_end_ms(struct recovery *r);
+/* A member has joined, as after a partition. */
+void recovery_on_join(struct recovery *r);
+/* What was sent before this time may have missed the node. */
+[[nodiscard]] uint64_t recovery_returned_ms(const struct recovery *r);
 /* Has a pause of the process ended within the last second? */
 [[nodiscard]] bool recovery_was_frozen(struct recovery *r);
 

@@ -36,6 +36,11 @@ static bool precedes(const struct late_event *a, const struct late_event *b)
 
 /* ---- holding ---- */
 
+static bool is_large(const struct hearsay_event *event)
+{
+    return event->life % 2 == 0;
+}
+
 static struct late_sender *sender_of(struct late_events *l, const char *name)
 {
     struct late_sender **at = &l->senders;
@@ -79,6 +84,8 @@ static void hold(struct late_events *l, const struct hearsay_event *event, uint6
     enqueue(sender_of(l, event->from), one);
     *(l->oldest == nullptr ? &l->oldest : &l->newest->next) = one;
     l->newest = one;
+    l->large_count += is_large(event);
+    l->bytes += event->payload.size;
     l->first_ms = l->count++ == 0 ? now_ms : l->first_ms;
 }
 
@@ -90,22 +97,28 @@ static uint64_t late_until_ms(const struct late_events *l, const struct hearsay_
     }
 
     uint64_t recovered_at = l->recovered_at(l->context);
-    return recovered_at == 0 && event->age_us >= LATE_US ? now_ms : recovered_at;
+    if (recovered_at != 0 || event->age_us < LATE_US) {
+        return recovered_at;
+    }
+
+    bool was_missed = !is_large(event) || now_ms < l->returned_at(l->context) + event->age_us / 1000;
+    return was_missed ? now_ms : 0;
 }
 
 void late_events_take(struct late_events *l, const struct hearsay_event *event, uint64_t now_ms)
 {
-    bool is_small = (event->type == HEARSAY_USER_EVENT || event->type == HEARSAY_EVENTS_MISSED) && event->life % 2 == 1;
-    uint64_t until_ms = is_small ? late_until_ms(l, event, now_ms) : 0;
+    bool has_number = (event->type == HEARSAY_USER_EVENT || event->type == HEARSAY_EVENTS_MISSED) && event->life != 0;
+    uint64_t until_ms = has_number ? late_until_ms(l, event, now_ms) : 0;
+    uint32_t ahead = is_large(event) ? l->large_count : l->count;
     if (until_ms != 0) {
         l->last_ms = until_ms;
-    } else if (!is_small || l->count == 0) {
+    } else if (!has_number || ahead == 0) {
         l->deliver(l->context, event);
         return;
     }
 
     hold(l, event, now_ms); /* a fresh event must not overtake late ones, but it does not prolong their wait */
-    if (l->count >= LATE_EVENTS_MAX) {
+    if (l->count >= LATE_EVENTS_MAX || l->bytes >= LATE_BYTES_MAX) {
         late_events_release(l, now_ms);
     }
 }
@@ -171,5 +184,6 @@ void late_events_deinit(struct late_events *l)
         l->oldest = one->next;
         event_copy_deinit(&one->event);
     }
-    l->count = 0;
+    l->count = l->large_count = 0;
+    l->bytes = 0;
 }

@@ -16,7 +16,7 @@ sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from clients import HANDSHAKE, RPC, read_until, rpc, send
 from firewall import FIREWALL, drop, mend
 from own_host import enter
-from stage import NET, Agent, Stage, play_side_by_side, throughout, within
+from stage import DIRECT, NET, Agent, Stage, play_side_by_side, throughout, within
 from wrong_clock import clock_of_samples
 
 TABLE = f"inet cut_{NET.replace('.', '_')}"
@@ -158,6 +158,36 @@ def the_handler_finds_a_write_that_a_short_outage_has_swallowed(stage: Stage) ->
         assert within("the handler has run", lambda: got(stage)[count - 1:]) == [f"v{count} v{count}"]
 
 
+def miss_a_large_event(stage: Stage, script: str) -> tuple[Agent, Agent, Agent]:
+    a, b, c = cluster(stage, script=script)
+    b.run("kv put", "--copies", "3", "release", "old")
+    a.stop()
+
+    (stage.work / "payload").write_text("large\n")
+    b.run("kv put", "release", "new")
+    b.run("event", "--large", "deploy", str(stage.work / "payload"))
+    throughout(1, "the event ages, and nothing runs", lambda: not got(stage))
+
+    a.start()
+    within("a has the event", lambda: b"hearsay_large_events_in_total 1" in DIRECT.open(a.web + "/metrics").read())
+    return a, b, c
+
+
+def a_returning_host_holds_a_large_event_too(stage: Stage) -> None:
+    miss_a_large_event(stage, f"echo $(cat) $({sys.argv[1]} kv get --rpc-addr {NET}.1 release)")
+    expect(stage, ["large new"])
+
+
+def a_large_event_that_waits_survives_a_crash(stage: Stage) -> None:
+    a, b, c = miss_a_large_event(stage, "cat")
+    a.run("event", "deploy", "own")  # it returns when the journal is written
+    for agent in a, b, c:
+        agent.stop(signal.SIGKILL)
+
+    returning(stage).start()
+    within("both have run", lambda: {"large", "own"} <= set(got(stage)))
+
+
 def a_host_that_has_just_reconnected_holds_a_fresh_event(stage: Stage) -> None:
     a, b, _ = cluster(stage, script="date +%s.%N")
     cut(a)
@@ -207,4 +237,5 @@ play_side_by_side([
     the_handler_of_a_host_that_was_cut_off_finds_the_write, a_host_that_has_just_reconnected_holds_a_fresh_event,
     the_handler_finds_a_write_that_a_short_outage_has_swallowed, so_does_a_host_that_was_frozen,
     a_host_that_does_not_probe_holds_no_fresh_event,
+    a_returning_host_holds_a_large_event_too, a_large_event_that_waits_survives_a_crash,
     *[the_last_release_runs_them_after_a_crash] * ("HEARSAY_LAST" in os.environ)])
