@@ -30,7 +30,7 @@ def commands(stage):
                                       ("evict", [text], "evict takes a name")]:
             check(a.call(command, *words).stderr, cause)
 
-        for words, cause in [(["kv", text], "see hearsay kv --help"),
+        for words, cause in [([text], "see hearsay --help"), (["kv", text], "see hearsay kv --help"),
                              (["agent", "--tag", text], "must be KEY=VALUE"), (["agent", "--dns-ttl", text], "is no time span"),
                              (["agent", "--bind", IP, "--profile", text[:250]], "it must be lan")]:
             check(call([sys.argv[1], *words]).stderr, cause)
