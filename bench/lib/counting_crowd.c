@@ -13,8 +13,11 @@
 
 constexpr unsigned FIRST_PORT = 8000;
 constexpr unsigned ROUNDS = 31;
+constexpr unsigned OLD_SHARES = 10000;
+constexpr unsigned BUSY_SHARES = 100; /* so many of them change each second */
 
 static struct hearsay_uv *first;
+static struct hearsay_uv *old; /* it joins nobody, so the crowd need not hold its entries */
 static int valkey;
 
 static void insist(bool is_so, const char *what)
@@ -25,12 +28,11 @@ static void insist(bool is_so, const char *what)
     }
 }
 
-static void start_member(const char *host, unsigned number)
+static struct hearsay_uv *start_node(const char *host, unsigned number)
 {
-    char name[32], bind[64], seed[64], error[256];
+    char name[32], bind[64], error[256];
     snprintf(name, sizeof name, "web-%u", number);
     snprintf(bind, sizeof bind, "%s:%u", host, FIRST_PORT + number);
-    snprintf(seed, sizeof seed, "%s:%u", host, FIRST_PORT);
 
     struct hearsay_uv_options options;
     hearsay_uv_options(&options);
@@ -40,7 +42,15 @@ static void start_member(const char *host, unsigned number)
     options.retry_join_ms = 1000;
     struct hearsay_uv *uv = hearsay_uv_start(uv_default_loop(), &options, error, sizeof error);
     insist(uv != nullptr, error);
+    return uv;
+}
 
+static void start_member(const char *host, unsigned number)
+{
+    char seed[64];
+    snprintf(seed, sizeof seed, "%s:%u", host, FIRST_PORT);
+
+    struct hearsay_uv *uv = start_node(host, number);
     if (number == 0) {
         first = uv;
     } else {
@@ -115,10 +125,55 @@ static double time_us(void (*prepare)(void), void (*call)(void), unsigned count)
     return best;
 }
 
+/* ---- a counter that many processes have added to ---- */
+
+static void put_old_share(unsigned number, unsigned value)
+{
+    char key[64], text[16];
+    snprintf(key, sizeof key, "_counter/old/%016x", number);
+    snprintf(text, sizeof text, "%u", value);
+    insist(hearsay_uv_put(old, hearsay_string(key), hearsay_string(text), 0, 1, nullptr) == HEARSAY_OK, "no put");
+    hearsay_uv_flush(old);
+}
+
+static int compare_times(const void *a, const void *b)
+{
+    const double *x = a, *y = b;
+    return (*x > *y) - (*x < *y);
+}
+
+/* Each read is the first after a change, as for a program that reads no more often than shares change. The result is the median. */
+static double time_old_counter_us(const char *host, unsigned members)
+{
+    old = start_node(host, members);
+    for (unsigned number = 0; number < OLD_SHARES; number++) {
+        put_old_share(number, 1000 + number);
+    }
+
+    constexpr unsigned CHANGES = 3 * BUSY_SHARES;
+    double us[CHANGES];
+    for (unsigned change = 0; change < CHANGES; change++) {
+        uv_sleep(1000 / BUSY_SHARES);
+        uv_run(uv_default_loop(), UV_RUN_NOWAIT);
+        put_old_share(change % BUSY_SHARES, change);
+
+        struct hearsay_total total;
+        uint64_t began = uv_hrtime();
+        hearsay_err err = hearsay_uv_read_counter(old, "old", &total);
+        us[change] = (double)(uv_hrtime() - began) / 1000;
+        insist(err == HEARSAY_OK && total.shares == OLD_SHARES, "old shares are missing");
+    }
+
+    qsort(us, CHANGES, sizeof us[0], compare_times);
+    return us[CHANGES / 2];
+}
+
 int main(int argc, char **argv)
 {
     insist(argc == 4, "usage: counting-crowd HOST MEMBERS VALKEY_PORT");
     unsigned members = (unsigned)strtoul(argv[2], nullptr, 10);
+    double old_us = time_old_counter_us(argv[1], members);
+
     for (unsigned number = 0; number < members; number++) {
         start_member(argv[1], number);
     }
@@ -136,6 +191,7 @@ int main(int argc, char **argv)
            time_us(nullptr, read_gauge, 100));
     printf("\"changed counter\": %g, \"changed gauge\": %g, ", time_us(change_store, read_counter, 1),
            time_us(change_store, read_gauge, 1));
+    printf("\"old counter\": %g, ", old_us);
     printf("\"INCR\": %g, \"GET\": %g}\n", time_us(nullptr, incr, 100), time_us(nullptr, get, 100));
     fflush(stdout);
     return uv_run(uv_default_loop(), UV_RUN_DEFAULT);

@@ -47,6 +47,7 @@ def measure_c() -> None:
     for kind in "counter", "gauge":
         row(f"C: a {kind}'s total", "us", us[kind], f"{PEER} GET", us["GET"], most=1)
         row(f"C: a {kind}'s first total after a change", "us", us[f"changed {kind}"], f"{PEER} GET", us["GET"])
+    row("C: a total of 10,000 shares, 100 changes a second", "us", us["old counter"], f"{PEER} GET", us["GET"], most=1)
 
 
 def measure_python(connection: socket.socket) -> None:

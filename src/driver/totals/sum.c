@@ -8,22 +8,6 @@
 
 #include <stdckdint.h>
 #include <stdio.h>
-#include <stdlib.h>
-
-constexpr size_t KEPT_SUMS = 256;
-constexpr uint64_t KEPT_CHANGES_MAX = 256; /* looking through more changes of the store would cost as much as a new sum */
-
-struct totals_sum {
-    struct hearsay_total total;
-    int32_t wraps; /* how often the total has overflowed upwards, less how often downwards */
-};
-
-/* The sum of the others' shares, from an earlier read. */
-struct kept_sum {
-    char prefix[sizeof "_counter//" + HEARSAY_TOTAL_NAME_MAX];
-    uint64_t change, member_events;
-    struct totals_sum sum;
-};
 
 const char *totals_prefix(enum total_kind kind)
 {
@@ -34,6 +18,19 @@ struct hearsay_bytes totals_key(char room[HEARSAY_KEY_MAX], enum total_kind kind
 {
     snprintf(room, HEARSAY_KEY_MAX, "%s%.*s/%s", totals_prefix(kind), (int)name.size, (const char *)name.data, owner);
     return bytes_of_string(room);
+}
+
+bool totals_split_key(struct hearsay_bytes key, enum total_kind kind, struct hearsay_bytes *name, struct hearsay_bytes *owner)
+{
+    size_t start = strlen(totals_prefix(kind));
+    const uint8_t *slash = bytes_begin_with(key, totals_prefix(kind)) ? memchr(key.data + start, '/', key.size - start) : nullptr;
+    if (slash == nullptr) {
+        return false;
+    }
+
+    *name = bytes_of(key.data + start, (size_t)(slash - key.data) - start);
+    *owner = bytes_of(slash + 1, key.size - start - name->size - 1);
+    return shares_is_name(*name);
 }
 
 static bool is_white(uint8_t c)
@@ -80,13 +77,8 @@ enum hearsay_status totals_status_of(const struct hearsay_node *node, struct hea
 
 /* ---- the sum ---- */
 
-static bool is_living(enum hearsay_status status)
-{
-    return status == HEARSAY_ALIVE || status == HEARSAY_SUSPECT || status == HEARSAY_LEAVING; /* a leaver deletes its gauges itself */
-}
-
 /* The total may wrap around and come back, so the order of the shares does not matter. */
-static void take_share(struct totals_sum *sum, int64_t value)
+void totals_sum_add(struct totals_sum *sum, int64_t value)
 {
     struct hearsay_total *total = &sum->total;
     if (ckd_add(&total->total, total->total, value)) {
@@ -98,44 +90,12 @@ static void take_share(struct totals_sum *sum, int64_t value)
     total->shares++;
 }
 
-static struct totals_sum sum_others(const struct totals *t, enum total_kind kind, struct hearsay_bytes prefix)
+void totals_sum_subtract(struct totals_sum *sum, int64_t value)
 {
-    struct hearsay_bytes own = bytes_of_string(t->owners[kind]), after = {};
-    struct totals_sum sum = {};
-
-    for (struct hearsay_entry entry; hearsay_next_entry(t->host.node, prefix, &after, &entry);) {
-        struct hearsay_bytes owner = bytes_of(entry.key.data + prefix.size, entry.key.size - prefix.size);
-        int64_t value;
-        if (!totals_parse(entry.value, &value)) {
-            sum.total.damaged_key = sum.total.damaged++ == 0 ? entry.key : sum.total.damaged_key;
-        } else if (!bytes_equal(owner, own) && (kind == TOTAL_COUNTER || is_living(totals_status_of(t->host.node, owner)))) {
-            take_share(&sum, value);
-        }
+    if (ckd_sub(&sum->total.total, sum->total.total, value)) {
+        sum->wraps -= value > 0 ? 1 : -1;
     }
-    return sum;
-}
-
-/* Programs read far more often than shares change, so the sum is kept until one of its entries or a member changes. */
-static struct totals_sum recall_others(struct totals *t, enum total_kind kind, struct hearsay_bytes prefix)
-{
-    t->kept_sums = t->kept_sums != nullptr ? t->kept_sums : calloc(KEPT_SUMS, sizeof *t->kept_sums);
-    if (t->kept_sums == nullptr) {
-        return sum_others(t, kind, prefix);
-    }
-
-    struct hearsay_entry entry;
-    uint64_t newest = UINT64_MAX;
-    (void)hearsay_next_change(t->host.node, prefix, &newest, &entry);
-
-    struct kept_sum *kept = &t->kept_sums[bytes_hash(prefix, 0) % KEPT_SUMS];
-    bool is_valid = bytes_equal(bytes_of_string(kept->prefix), prefix) && kept->member_events == t->member_events &&
-                    kept->sum.total.damaged == 0 && newest - kept->change <= KEPT_CHANGES_MAX &&
-                    hearsay_next_change(t->host.node, prefix, &kept->change, &entry) == HEARSAY_CHANGE_NONE;
-    if (!is_valid) {
-        *kept = (struct kept_sum){.change = newest, .member_events = t->member_events, .sum = sum_others(t, kind, prefix)};
-        memcpy(kept->prefix, prefix.data, prefix.size);
-    }
-    return kept->sum;
+    sum->total.shares--;
 }
 
 hearsay_err totals_read(struct totals *t, enum total_kind kind, struct hearsay_bytes name, struct hearsay_total *total)
@@ -148,13 +108,15 @@ hearsay_err totals_read(struct totals *t, enum total_kind kind, struct hearsay_b
         return HEARSAY_ERR_STORE_OFF;
     }
 
-    char room[HEARSAY_KEY_MAX];
-    struct totals_sum sum = recall_others(t, kind, totals_key(room, kind, name, ""));
+    struct totals_sum sum;
+    if (!tallies_read(t, kind, name, &sum)) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
 
     pthread_mutex_lock(&t->shares.lock);
     const struct share *own = shares_find(&t->shares, kind, name);
     if (own != nullptr) {
-        take_share(&sum, own->value);
+        totals_sum_add(&sum, own->value);
     }
     pthread_mutex_unlock(&t->shares.lock);
 

@@ -9,7 +9,6 @@
 #include <inttypes.h>
 #include <stdckdint.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 constexpr uint32_t TOTALS_INTERVAL_MAX_MS = 1000;
 constexpr uint64_t TOTALS_SPREAD_US = 1000000; /* a younger write may not have reached anybody yet */
@@ -32,7 +31,7 @@ void totals_init(struct totals *t, struct totals_host host, const struct hearsay
 void totals_deinit(struct totals *t)
 {
     shares_deinit(&t->shares);
-    free(t->kept_sums);
+    tallies_clear(t);
 }
 
 static void lock_shares(struct totals *t)
@@ -67,20 +66,6 @@ static void remove_share(struct totals *t, struct share *share)
     lock_shares(t);
     shares_remove(&t->shares, share);
     unlock_shares(t);
-}
-
-/* Returns false unless the key has the form of a share of this kind. */
-static bool split_key(struct hearsay_bytes key, enum total_kind kind, struct hearsay_bytes *name, struct hearsay_bytes *owner)
-{
-    size_t start = strlen(totals_prefix(kind));
-    const uint8_t *slash = bytes_begin_with(key, totals_prefix(kind)) ? memchr(key.data + start, '/', key.size - start) : nullptr;
-    if (slash == nullptr) {
-        return false;
-    }
-
-    *name = bytes_of(key.data + start, (size_t)(slash - key.data) - start);
-    *owner = bytes_of(slash + 1, key.size - start - name->size - 1);
-    return shares_is_name(*name);
 }
 
 /* ---- writing ---- */
@@ -144,7 +129,7 @@ static bool write_changed(struct totals *t, uint64_t now)
 static bool is_abandoned(struct totals *t, struct hearsay_bytes key)
 {
     struct hearsay_bytes name, owner;
-    if (!split_key(key, TOTAL_GAUGE, &name, &owner)) {
+    if (!totals_split_key(key, TOTAL_GAUGE, &name, &owner)) {
         return false;
     }
     if (bytes_equal(owner, bytes_of_string(t->owners[TOTAL_GAUGE]))) {
@@ -332,7 +317,7 @@ static void follow_all(struct totals *t)
 static void follow_key(struct totals *t, enum total_kind kind, const struct hearsay_entry *entry)
 {
     struct hearsay_bytes name, owner;
-    if (!split_key(entry->key, kind, &name, &owner) || !bytes_equal(owner, bytes_of_string(t->owners[kind]))) {
+    if (!totals_split_key(entry->key, kind, &name, &owner) || !bytes_equal(owner, bytes_of_string(t->owners[kind]))) {
         return;
     }
 
@@ -415,6 +400,7 @@ bool totals_on_event(struct totals *t, const struct hearsay_event *event)
         return take_write_done(t, event);
     case HEARSAY_ENTRY_CHANGED:
         follow_changes(t);
+        tallies_follow(t);
         break;
     case HEARSAY_MEMBER_REAP:
         t->sweeps_unknown = t->must_sweep = t->shares.is_due = true;

@@ -38,7 +38,8 @@ struct totals {
     uint32_t writing;                     /* shares that have a ticket */
     uint64_t change;                      /* the last change of the store that we have followed */
     uint64_t member_events;               /* so many have come */
-    struct kept_sum *kept_sums;           /* of sum.c; nullptr before the first read */
+    void *tallies;                        /* of tallies.c: a tree of the names that have been read */
+    uint64_t tallied_change;              /* the last change of the store that they have followed */
 
     bool must_sweep;                     /* the store may have gauges that nobody holds any more */
     bool sweeps_unknown;                 /* those of unknown members are among them */
@@ -65,14 +66,32 @@ bool totals_has_unwritten(struct totals *t);
 
 /* ---- sum.c ---- */
 
+struct totals_sum {
+    struct hearsay_total total;
+    int32_t wraps; /* how often the total has overflowed upwards, less how often downwards */
+};
+
+void totals_sum_add(struct totals_sum *sum, int64_t value);
+/* It cannot correct the least and the most. */
+void totals_sum_subtract(struct totals_sum *sum, int64_t value);
 [[nodiscard]] hearsay_err totals_read(struct totals *t, enum total_kind kind, struct hearsay_bytes name, struct hearsay_total *total);
 /* "_counter/" or "_gauge/" */
 const char *totals_prefix(enum total_kind kind);
 /* Writes the key of this owner's share into room. The owner "" gives the prefix of all shares. */
 struct hearsay_bytes totals_key(char room[HEARSAY_KEY_MAX], enum total_kind kind, struct hearsay_bytes name, const char *owner);
+/* Returns false unless the key has the form of a share of this kind. */
+bool totals_split_key(struct hearsay_bytes key, enum total_kind kind, struct hearsay_bytes *name, struct hearsay_bytes *owner);
 /* Reads a decimal number of 64 bits, with an optional sign, and perhaps white space around it. */
 [[nodiscard]] bool totals_parse(struct hearsay_bytes text, int64_t *number);
 /* Returns HEARSAY_NONE if no member has this name. */
 enum hearsay_status totals_status_of(const struct hearsay_node *node, struct hearsay_bytes name);
+
+/* ---- tallies.c ---- */
+
+/* The sum of all shares but our own. Returns false if memory is out. */
+[[nodiscard]] bool tallies_read(struct totals *t, enum total_kind kind, struct hearsay_bytes name, struct totals_sum *sum);
+/* After the store has changed. */
+void tallies_follow(struct totals *t);
+void tallies_clear(struct totals *t);
 
 #endif
