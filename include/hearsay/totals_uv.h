@@ -16,7 +16,8 @@ extern "C" {
 
 /* Longest name of a counter or gauge, in bytes. A name has no slash and no control character. */
 #define HEARSAY_TOTAL_NAME_MAX 200
-/* Most counters and gauges in which one process has a share at the same time. */
+/* Most counters and gauges in which one process has a share at the same time. A counter with a time to live is among them only until its
+ * last change is written. */
 #define HEARSAY_TOTALS_MAX 1024
 
 struct hearsay_total {
@@ -28,12 +29,17 @@ struct hearsay_total {
     enum hearsay_completeness completeness; /* shares may be missing unless it is HEARSAY_STORE_COMPLETE */
 };
 
-/* From any thread, until hearsay_uv_stop. Adds to this process's share of a counter; the amount may be negative. Unless ttl_ms is 0, the
- * share expires so long after its last write. It never waits for the node, so if the store refuses a share, only later calls fail. The
- * node keeps the counts that it has accepted, and writes them when it can. */
+/* From any thread, until hearsay_uv_stop. Adds to this process's share of a counter; the amount may be negative. The share expires ttl_ms
+ * after its last write. With 0, it keeps its present time to live, and a new share has none. It never waits for the node, so if the store
+ * refuses a share, only later calls fail. The node keeps the counts that it has accepted, and writes them when it can. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_add(struct hearsay_uv *uv, const char *counter, int64_t amount, uint64_t ttl_ms);
 /* From any thread, like hearsay_uv_add. Sets this member's share of a gauge, which counts until the member fails or leaves. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_set_gauge(struct hearsay_uv *uv, const char *gauge, int64_t value);
+/* The same, but the share also ends ttl_ms after its write, unless it is set again. With 0, it has no time to live. */
+HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_set_gauge_with_ttl(struct hearsay_uv *uv, const char *gauge, int64_t value,
+                                                                         uint64_t ttl_ms);
+/* From any thread, like hearsay_uv_add. Removes this member's share of a gauge, if it has one. The other members keep theirs. */
+HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_delete_gauge(struct hearsay_uv *uv, const char *gauge);
 
 /* On the node's thread. Sums up the shares of a counter, including the changes of this process that are not written yet. A name without
  * shares has the total 0. After HEARSAY_ERR_RANGE, *total is filled in, and has the largest or the smallest number as its total. */

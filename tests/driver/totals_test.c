@@ -49,10 +49,27 @@ static void a_leave_ends_the_share_of_a_gauge_but_not_that_of_a_counter(void **s
     assert_int_equal(logins_at(a), 12);
 }
 
+static void a_gauge_ends_with_a_delete_or_its_time_to_live(void **state)
+{
+    struct world *w = *state;
+    struct told *a = start_with_store(w, 0, "a", "127.44.4.1:0"), *b = start_with_store(w, 1, "b", "127.44.4.2:0");
+    world_join(b, a);
+
+    assert_int_equal(hearsay_uv_set_gauge(b->uv, "sessions", 4), HEARSAY_OK);
+    world_until(w, sessions_at(a).total == 4);
+    assert_int_equal(hearsay_uv_delete_gauge(b->uv, "sessions"), HEARSAY_OK);
+    assert_int_equal(sessions_at(b).shares, 0);
+
+    assert_int_equal(hearsay_uv_set_gauge_with_ttl(a->uv, "sessions", 3, 50), HEARSAY_OK);
+    assert_int_equal(sessions_at(a).total, 7);
+    world_until(w, sessions_at(a).shares == 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_leave_ends_the_share_of_a_gauge_but_not_that_of_a_counter, world_setup, world_teardown),
+        cmocka_unit_test_setup_teardown(a_gauge_ends_with_a_delete_or_its_time_to_live, world_setup, world_teardown),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -8,17 +8,28 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <time.h>
 
 constexpr unsigned NODES = 6;
 constexpr unsigned LIVES_MAX = 64;
 constexpr unsigned STEP_MS = 20;
 constexpr unsigned RECENT = 1100 / STEP_MS; /* steps whose counts a crash may lose: an interval, and the way of one write */
+constexpr unsigned LATE_MS = 1200;          /* a share may outlive its time to live by an interval, and the way to the disk */
+
+/* What a share of the counter or gauge "fickle" must be. Those two are also deleted, and given times to live. */
+struct model {
+    bool exists;
+    int64_t value;
+    uint64_t ttl_ms;
+    unsigned changed_in; /* a step */
+};
 
 /* One run of a process. */
 struct life {
     int64_t added, safe; /* `safe` is what must survive */
     int64_t recent[RECENT];
     int64_t load; /* 0 = it has set no gauge */
+    struct model fickle[2];
 };
 
 static struct process {
@@ -27,6 +38,7 @@ static struct process {
     struct life *life; /* nullptr while it is down */
     bool is_leaving, has_left;
     unsigned writes;
+    uint64_t change; /* of the store */
 } processes[NODES];
 
 static struct life lives[LIVES_MAX];
@@ -50,10 +62,31 @@ static bool wake(void *)
     return true; /* each step looks at the deadline */
 }
 
+static struct hearsay_bytes fickle_key(char room[HEARSAY_KEY_MAX], const struct life *life)
+{
+    snprintf(room, HEARSAY_KEY_MAX, "_counter/fickle/%016x", (unsigned)(life - lives));
+    return hearsay_string(room);
+}
+
+/* Another member's delete counts from the moment at which it arrives. */
+static void hear_deletes(struct process *p)
+{
+    char room[HEARSAY_KEY_MAX];
+    struct hearsay_entry entry;
+    while (hearsay_next_change(p->host->node, fickle_key(room, p->life), &p->change, &entry) == HEARSAY_CHANGE_FOUND) {
+        if (entry.is_tombstone && entry.expires_hlc == 0 && entry.version.origin != hearsay_store_origin(p->host->node, p->host->name)) {
+            p->life->fickle[TOTAL_COUNTER] = (struct model){};
+        }
+    }
+}
+
 static void on_event(void *context, struct host *host, const struct hearsay_event *event)
 {
     struct process *p = &processes[host->number];
     p->has_left |= event->type == HEARSAY_LEAVE_DONE;
+    if (p->life != nullptr && event->type == HEARSAY_ENTRY_CHANGED) {
+        hear_deletes(p);
+    }
     if (p->life == nullptr || !totals_on_event(&p->totals, event)) {
         tell_story(context, host, event);
     }
@@ -122,14 +155,39 @@ static void stop_counting(struct story *c)
     }
 }
 
+static hearsay_err change(unsigned i, enum total_kind kind, const char *name, int64_t number, uint64_t ttl_ms)
+{
+    return shares_change(&processes[i].totals.shares, &(struct total_change){kind, hearsay_string(name), number, ttl_ms, false});
+}
+
 static hearsay_err add(unsigned i, const char *name, int64_t amount, uint64_t ttl_ms)
 {
-    return shares_change(&processes[i].totals.shares, &(struct total_change){TOTAL_COUNTER, hearsay_string(name), amount, ttl_ms});
+    return change(i, TOTAL_COUNTER, name, amount, ttl_ms);
 }
 
 static hearsay_err set_load(unsigned i, int64_t value)
 {
-    return shares_change(&processes[i].totals.shares, &(struct total_change){TOTAL_GAUGE, hearsay_string("load"), value, 0});
+    return change(i, TOTAL_GAUGE, "load", value, 0);
+}
+
+static hearsay_err delete_gauge(unsigned i, const char *name)
+{
+    return shares_change(&processes[i].totals.shares, &(struct total_change){TOTAL_GAUGE, hearsay_string(name), .is_delete = true});
+}
+
+static hearsay_err put_key(unsigned i, struct hearsay_bytes key, const char *value, uint64_t ttl_ms)
+{
+    return hearsay_put(processes[i].host->node, host_now(processes[i].host), key, hearsay_string(value), ttl_ms, 1, nullptr);
+}
+
+static hearsay_err delete_key(unsigned i, struct hearsay_bytes key)
+{
+    struct process *p = &processes[i];
+    hearsay_err err = hearsay_delete(p->host->node, host_now(p->host), key, 1, nullptr);
+    if (err == HEARSAY_OK) {
+        totals_on_delete(&p->totals, key);
+    }
+    return err;
 }
 
 static struct hearsay_total total_at(struct story *c, unsigned i, enum total_kind kind, const char *name)
@@ -139,6 +197,133 @@ static struct hearsay_total total_at(struct story *c, unsigned i, enum total_kin
     return total;
 }
 
+/* ---- the model ---- */
+
+static void take_value(struct hearsay_total *sum, int64_t value)
+{
+    sum->total += value;
+    sum->least = sum->shares == 0 || value < sum->least ? value : sum->least;
+    sum->most = sum->shares == 0 || value > sum->most ? value : sum->most;
+    sum->shares++;
+}
+
+/* Sums up the others' entries of "fickle" one by one. */
+static struct hearsay_total walk_entries(unsigned i, enum total_kind kind)
+{
+    const struct process *p = &processes[i];
+    char room[HEARSAY_KEY_MAX], owner[32];
+    struct hearsay_bytes prefix = totals_key(room, kind, hearsay_string("fickle"), ""), after = {};
+    struct hearsay_total sum = {};
+
+    for (struct hearsay_entry entry; hearsay_next_entry(p->host->node, prefix, &after, &entry);) {
+        snprintf(owner, sizeof owner, "%.*s", (int)(entry.key.size - prefix.size), entry.key.data + prefix.size);
+        enum hearsay_status status = totals_status_of(p->host->node, hearsay_string(owner));
+        bool is_gone = status == HEARSAY_NONE || status == HEARSAY_FAILED || status == HEARSAY_LEFT;
+
+        int64_t value;
+        if (!totals_parse(entry.value, &value)) {
+            sum.damaged_key = sum.damaged++ == 0 ? entry.key : sum.damaged_key;
+        } else if (strcmp(owner, p->totals.owners[kind]) != 0 && (kind == TOTAL_COUNTER || !is_gone)) {
+            take_value(&sum, value);
+        }
+    }
+    return sum;
+}
+
+static void expect_total(struct story *c, unsigned i, enum total_kind kind, struct hearsay_total want)
+{
+    struct hearsay_total has = total_at(c, i, kind, "fickle");
+    expect(c, has.total == want.total && has.shares == want.shares, "n%u has %" PRId64 " in %u shares of %s, and not %" PRId64 " in %u",
+           i + 1, want.total, want.shares, totals_prefix(kind), has.total, has.shares);
+    expect(c, has.least == want.least && has.most == want.most, "n%u has the least and the most", i + 1);
+    expect(c, has.damaged == want.damaged && has.damaged_key.data == want.damaged_key.data, "n%u names the damaged shares", i + 1);
+}
+
+/* Returns false while the share may or may not have expired. */
+static bool is_certain(struct model *m)
+{
+    uint64_t age_ms = (uint64_t)(steps - m->changed_in) * STEP_MS;
+    if (m->ttl_ms != 0 && age_ms > m->ttl_ms + LATE_MS) {
+        *m = (struct model){};
+    }
+    return m->ttl_ms == 0 || age_ms + STEP_MS < m->ttl_ms;
+}
+
+static void change_fickle(struct story *c, unsigned i, enum total_kind kind)
+{
+    static const uint64_t ttls_ms[] = {0, 0, 0, 300, 2500, 3600000};
+    uint64_t ttl_ms = ttls_ms[rng_below(&chance, sizeof ttls_ms / sizeof ttls_ms[0])];
+    int64_t number = rng_below(&chance, 2) == 0 ? 1 + (int64_t)rng_below(&chance, 3) : -1; /* so a gauge is often set to its own value */
+    expect(c, change(i, kind, "fickle", number, ttl_ms) == HEARSAY_OK, "n%u changes its share", i + 1);
+
+    struct model *m = &processes[i].life->fickle[kind];
+    if (kind == TOTAL_COUNTER) {
+        number += m->value;
+        ttl_ms = ttl_ms == 0 ? m->ttl_ms : ttl_ms;
+    }
+    *m = (struct model){true, number, ttl_ms, steps};
+}
+
+static void delete_fickle(struct story *c, unsigned i, enum total_kind kind)
+{
+    struct life *own = processes[i].life;
+    if (kind == TOTAL_GAUGE) {
+        expect(c, delete_gauge(i, "fickle") == HEARSAY_OK, "n%u deletes its gauge", i + 1);
+        own->fickle[kind] = (struct model){};
+        return;
+    }
+
+    char room[HEARSAY_KEY_MAX];
+    struct life *whose = rng_below(&chance, 2) == 0 ? own : &lives[rng_below(&chance, life_count)];
+    if (delete_key(i, fickle_key(room, whose)) == HEARSAY_OK && whose == own) {
+        own->fickle[kind] = (struct model){};
+    }
+}
+
+/* Mostly it does nothing, so that shares get the time to expire. */
+static void work_on_fickle(struct story *c, unsigned i, enum total_kind kind)
+{
+    struct model *m = &processes[i].life->fickle[kind];
+    if (processes[i].is_leaving || !is_certain(m) || rng_below(&chance, 40) != 0) {
+        return;
+    }
+
+    for (uint64_t left = rng_below(&chance, 3); left > 0; left--) {
+        (rng_below(&chance, 4) == 0 ? delete_fickle : change_fickle)(c, i, kind);
+    }
+
+    struct hearsay_total sum = walk_entries(i, kind);
+    if (m->exists) {
+        take_value(&sum, m->value);
+    }
+    expect_total(c, i, kind, sum);
+}
+
+/* In a calm cluster, the entries of running processes are what their models say. Of the others, only a counter's entries stay. */
+static void expect_fickle(struct story *c, unsigned reader, enum total_kind kind)
+{
+    struct hearsay_total sum = {};
+    for (struct life *life = lives; life < lives + life_count; life++) {
+        bool is_running = false;
+        for (unsigned i = 0; i < NODES; i++) {
+            is_running |= processes[i].life == life;
+        }
+
+        char room[HEARSAY_KEY_MAX];
+        struct hearsay_entry entry;
+        int64_t value;
+        if (is_running && is_certain(&life->fickle[kind]) && life->fickle[kind].exists) {
+            take_value(&sum, life->fickle[kind].value);
+        } else if (!is_running && kind == TOTAL_COUNTER && hearsay_get(processes[0].host->node, fickle_key(room, life), &entry) &&
+                   totals_parse(entry.value, &value)) {
+            take_value(&sum, value);
+        }
+    }
+    expect_total(c, reader, kind, sum);
+}
+
+/* ---- time ---- */
+
 static void work(struct story *c, unsigned i)
 {
     struct process *p = &processes[i];
@@ -147,12 +332,15 @@ static void work(struct story *c, unsigned i)
     expect(c, err == (p->is_leaving ? HEARSAY_ERR_LEFT : HEARSAY_OK), "n%u counts unless it leaves: %s", i + 1, hearsay_totals_error(err));
     p->life->added += err == HEARSAY_OK ? amount : 0;
 
-    (void)total_at(c, i, steps % 2 == 0 ? TOTAL_COUNTER : TOTAL_GAUGE, steps % 2 == 0 ? "hits" : "load"); /* a kept sum must not go stale */
+    (void)total_at(c, i, steps % 2 == 0 ? TOTAL_COUNTER : TOTAL_GAUGE, steps % 2 == 0 ? "hits" : "load"); /* a tally must not go stale */
 
     bool has_gauge = (p->life - lives) % 2 == 0; /* so a restart often leaves an old value that nothing overwrites */
     if (has_gauge && set_load(i, amount) == HEARSAY_OK) {
         p->life->load = amount;
     }
+
+    work_on_fickle(c, i, TOTAL_COUNTER);
+    work_on_fickle(c, i, TOTAL_GAUGE);
 }
 
 static void pass(struct story *c, span time, bool is_working)
@@ -269,6 +457,8 @@ STORY(a_random_history_ends_with_the_promised_totals)
         if (processes[i].life != nullptr) {
             expect_shares(c, i);
             expect_gauge(c, i);
+            expect_fickle(c, i, TOTAL_COUNTER);
+            expect_fickle(c, i, TOTAL_GAUGE);
         }
     }
     stop_counting(c);
@@ -323,7 +513,7 @@ STORY(a_window_goes_away_and_begins_anew)
     pass(c, seconds(2), false);
     struct hearsay_store_stats stats;
     hearsay_get_store_stats(processes[2].host->node, &stats);
-    expect(c, stats.entries == 0 && processes[0].totals.shares.count == 0, "entries and shares are gone");
+    expect(c, stats.entries == 0 && processes[0].totals.shares.tree == nullptr, "entries and shares are gone");
 
     expect(c, add(0, "window", 1, 3000) == HEARSAY_OK, "it adds again");
     pass(c, seconds(1), false);
@@ -342,6 +532,218 @@ STORY(a_share_that_keeps_changing_outlives_its_entry)
 
     pass(c, seconds(3), false);
     expect(c, total_at(c, 0, TOTAL_COUNTER, "busy").shares == 0 && total_at(c, 1, TOTAL_COUNTER, "busy").shares == 0, "then it expires");
+    stop_counting(c);
+}
+
+STORY(an_add_without_a_time_to_live_keeps_that_of_its_share)
+{
+    start_counting(c, false);
+    expect(c, add(0, "window", 5, 3000) == HEARSAY_OK, "the first add has one");
+    pass(c, ms(100), false);
+    expect(c, put_key(2, hearsay_string("_counter/window/0000000000000001"), "7", 3000) == HEARSAY_OK, "so has a restored share");
+    pass(c, seconds(2), false);
+
+    expect(c, add(0, "window", -1, 0) == HEARSAY_OK && add(1, "window", 1, 0) == HEARSAY_OK, "later adds have none");
+    pass(c, seconds(2), false);
+    expect(c, total_at(c, 2, TOTAL_COUNTER, "window").total == 12, "it counts from the last change");
+    pass(c, seconds(2), false);
+    expect(c, total_at(c, 2, TOTAL_COUNTER, "window").shares == 0, "both expire");
+    stop_counting(c);
+}
+
+static hearsay_err change_numbered(enum total_kind kind, unsigned number, uint64_t ttl_ms)
+{
+    char name[16];
+    snprintf(name, sizeof name, "%u", number);
+    return change(0, kind, name, 1, ttl_ms);
+}
+
+STORY(windows_that_have_ended_use_up_no_names)
+{
+    constexpr uint64_t DAY_MS = 86400000;
+    start_counting(c, true);
+    for (unsigned number = 0; number < 2 * HEARSAY_TOTALS_MAX; number++) {
+        expect(c, change_numbered(TOTAL_COUNTER, number, DAY_MS) == HEARSAY_OK, "window %u begins", number);
+        pass(c, number % 256 == 255 ? seconds(2) : 0, false);
+    }
+    expect(c, total_at(c, 0, TOTAL_COUNTER, "0").total == 1, "the first still counts");
+
+    for (unsigned number = 0; number < HEARSAY_TOTALS_MAX; number++) {
+        expect(c, change_numbered(TOTAL_COUNTER, number, 0) == HEARSAY_OK, "window %u gets a late add", number);
+    }
+    expect(c, change_numbered(TOTAL_COUNTER, HEARSAY_TOTALS_MAX, 0) == HEARSAY_ERR_TOO_LARGE, "no more names may change at once");
+    pass(c, seconds(5), false);
+    expect(c, total_at(c, 1, TOTAL_COUNTER, "0").total == 2, "a late add goes on from the old count");
+    stop_counting(c);
+}
+
+STORY(a_gauge_frees_its_name_when_it_is_deleted_or_expires)
+{
+    start_counting(c, false);
+    for (unsigned number = 0; number < HEARSAY_TOTALS_MAX; number++) {
+        expect(c, change_numbered(TOTAL_GAUGE, number, number == 0 ? 0 : 5000) == HEARSAY_OK, "gauge %u is set", number);
+    }
+    pass(c, seconds(2), false);
+    expect(c, add(0, "hits", 1, 0) == HEARSAY_ERR_TOO_LARGE, "all names are taken");
+    expect(c, delete_gauge(0, "0") == HEARSAY_OK && add(0, "hits", 1, 0) == HEARSAY_OK, "a delete frees one at once");
+    expect(c, change_numbered(TOTAL_GAUGE, 0, 0) == HEARSAY_ERR_TOO_LARGE, "the deleted gauge would need it back");
+
+    pass(c, seconds(5), false);
+    struct hearsay_store_stats stats;
+    hearsay_get_store_stats(processes[1].host->node, &stats);
+    expect(c, stats.entries == 1 && processes[0].totals.shares.places == 1, "only the counter is left");
+    stop_counting(c);
+}
+
+STORY(only_the_program_renews_a_gauge)
+{
+    start_counting(c, false);
+    for (unsigned second = 0; second < 10; second++) {
+        expect(c, change(0, TOTAL_GAUGE, "load", 5, 6000) == HEARSAY_OK, "it sets the same value again");
+        pass(c, seconds(1), false);
+        expect(c, total_at(c, 1, TOTAL_GAUGE, "load").total == 5, "the value stays");
+    }
+
+    expect(c, delete_key(1, hearsay_string("_gauge/load/n1")) == HEARSAY_OK, "its entry is deleted");
+    pass(c, seconds(2), false);
+    expect(c, total_at(c, 1, TOTAL_GAUGE, "load").total == 5, "it is written again");
+
+    expect(c, put_key(1, hearsay_string("_gauge/load/n1"), "5", 0) == HEARSAY_OK, "a restore brings the same value, but for good");
+    pass(c, seconds(4), false);
+    expect(c, total_at(c, 0, TOTAL_GAUGE, "load").shares + total_at(c, 1, TOTAL_GAUGE, "load").shares == 0, "it ends in time");
+    stop_counting(c);
+}
+
+STORY(a_deleted_gauge_goes_when_the_disk_has_room_again)
+{
+    start_counting(c, true);
+    expect(c, set_load(0, 5) == HEARSAY_OK, "it sets it");
+    pass(c, seconds(2), false);
+
+    processes[0].host->is_disk_full = true;
+    expect(c, set_load(0, 6) == HEARSAY_OK, "the first change cannot know");
+    pass(c, seconds(3), false);
+    expect(c, delete_gauge(0, "load") == HEARSAY_OK, "a delete is accepted all the same");
+    pass(c, seconds(3), false);
+
+    processes[0].host->is_disk_full = false;
+    pass(c, seconds(10), false);
+    expect(c, total_at(c, 1, TOTAL_GAUGE, "load").shares == 0 && processes[0].totals.shares.tree == nullptr, "it is gone");
+    stop_counting(c);
+}
+
+/* The disk takes 0.6 s, so the deletes meet the share's own writes in every phase. */
+STORY(a_delete_drops_the_counts_before_it_and_none_after_it)
+{
+    start_counting(c, true);
+    processes[0].host->disk_delay_us = 600000;
+    for (unsigned round = 0; round < 20; round++) {
+        char room[HEARSAY_KEY_MAX];
+        for (unsigned left = 5 + round / 2; left > 0; left--) {
+            expect(c, add(0, "fickle", 10, 0) == HEARSAY_OK, "it adds");
+            pass(c, ms(200), false);
+        }
+
+        expect(c, delete_key(0, fickle_key(room, &lives[0])) == HEARSAY_OK, "it deletes its share");
+        expect(c, round % 2 == 0 || add(0, "fickle", 1, 0) == HEARSAY_OK, "it adds again at once");
+        for (unsigned tenth = 0; tenth < 40; tenth++) {
+            expect(c, total_at(c, 0, TOTAL_COUNTER, "fickle").total == round % 2, "round %u: only the new count is there", round);
+            pass(c, ms(100), false);
+        }
+        expect(c, total_at(c, 1, TOTAL_COUNTER, "fickle").total == round % 2, "round %u: the others agree", round);
+    }
+    stop_counting(c);
+}
+
+STORY(the_delete_of_another_member_drops_the_unwritten_counts_too)
+{
+    start_counting(c, false);
+    expect(c, add(0, "fickle", 1, 0) == HEARSAY_OK, "the first add is written at once");
+    pass(c, ms(300), false);
+
+    char room[HEARSAY_KEY_MAX];
+    expect(c, add(0, "fickle", 4, 0) == HEARSAY_OK && delete_key(1, fickle_key(room, &lives[0])) == HEARSAY_OK, "the second has to wait");
+    pass(c, seconds(3), false);
+    expect(c, total_at(c, 0, TOTAL_COUNTER, "fickle").shares + total_at(c, 1, TOTAL_COUNTER, "fickle").shares == 0, "both are gone");
+    stop_counting(c);
+}
+
+static struct hearsay_bytes old_key(char room[HEARSAY_KEY_MAX], const char *name, uint64_t number)
+{
+    snprintf(room, HEARSAY_KEY_MAX, "_counter/%s/old-%" PRIu64, name, number);
+    return hearsay_string(room);
+}
+
+STORY(a_total_follows_any_change_of_old_shares)
+{
+    static const char *const values[] = {"1", "1", "-7", "0", "40", "many"};
+    rng_init(&chance, story_seed(c));
+    start_counting(c, false);
+
+    for (unsigned round = 0; round < 500; round++) {
+        char room[HEARSAY_KEY_MAX];
+        struct hearsay_bytes key = old_key(room, "fickle", rng_below(&chance, round < 250 ? 3 : 40));
+        uint64_t choice = rng_below(&chance, 9);
+        hearsay_err err = choice < 6 ? put_key(0, key, values[choice], 100 * rng_below(&chance, 3)) : delete_key(0, key);
+        expect(c, err == HEARSAY_OK, "a share changes");
+
+        expect_total(c, 0, TOTAL_COUNTER, walk_entries(0, TOTAL_COUNTER)); /* before the event of that change */
+        pass(c, ms(STEP_MS), false);
+        expect_total(c, 1, TOTAL_COUNTER, walk_entries(1, TOTAL_COUNTER));
+    }
+    stop_counting(c);
+}
+
+STORY(a_total_comes_back_from_an_overflow_and_from_a_flood_of_changes)
+{
+    char room[HEARSAY_KEY_MAX];
+    struct hearsay_total total;
+    start_counting(c, false);
+    for (unsigned number = 0; number < 4; number++) {
+        expect(c, put_key(0, old_key(room, "hits", number), "-9223372036854775808", 0) == HEARSAY_OK, "a share is put");
+        hearsay_err err = totals_read(&processes[0].totals, TOTAL_COUNTER, hearsay_string("hits"), &total);
+        expect(c, total.total == INT64_MIN && (err == HEARSAY_ERR_RANGE) == (number > 0), "the second overflows");
+    }
+    for (unsigned number = 0; number < 4; number++) {
+        expect(c, put_key(0, old_key(room, "hits", number), "1", 0) == HEARSAY_OK, "it is corrected");
+    }
+    expect(c, total_at(c, 0, TOTAL_COUNTER, "hits").total == 4, "the total fits again");
+
+    expect(c, delete_key(0, old_key(room, "hits", 0)) == HEARSAY_OK, "a share is deleted");
+    for (unsigned times = 0; times < options.store_changes; times++) {
+        expect(c, put_key(0, hearsay_string("busy"), "x", 0) == HEARSAY_OK, "the store forgets that change");
+    }
+    expect(c, total_at(c, 0, TOTAL_COUNTER, "hits").total == 3, "the total has it nevertheless");
+    stop_counting(c);
+}
+
+/* The least CPU time of several rounds, in which each add and read follows a change of an old share. */
+static clock_t cost_with(struct story *c, const char *name, unsigned shares)
+{
+    char room[HEARSAY_KEY_MAX];
+    for (unsigned number = 0; number < shares; number++) {
+        expect(c, put_key(0, old_key(room, name, number), "1", 0) == HEARSAY_OK, "a share is put");
+    }
+
+    clock_t least = 0;
+    for (unsigned round = 0; round < 5; round++) {
+        clock_t began = clock();
+        for (unsigned number = 0; number < 100; number++) {
+            expect(c, put_key(0, old_key(room, name, number), round % 2 == 0 ? "2" : "0", 0) == HEARSAY_OK, "a share changes");
+            expect(c, add(0, name, 1, 0) == HEARSAY_OK && total_at(c, 0, TOTAL_COUNTER, name).shares == shares + 1, "all count");
+        }
+        clock_t cost = clock() - began;
+        least = round == 0 || cost < least ? cost : least;
+    }
+    return least;
+}
+
+/* A walk through the shares would take 200 times as long. */
+STORY(old_shares_make_a_counter_no_slower)
+{
+    start_counting(c, false);
+    clock_t young = cost_with(c, "young", 100), old = cost_with(c, "old", 20000);
+    expect(c, old < 5 * young, "20,000 shares cost %ld ticks, and 100 cost %ld", (long)old, (long)young);
     stop_counting(c);
 }
 

@@ -6,46 +6,81 @@
 
 #include "core/base/bytes.h"
 #include "core/base/search.h"
+#include "driver/totals/trees.h"
 
 #include <stdckdint.h>
 #include <stdlib.h>
 
-static size_t bucket_of(struct hearsay_bytes name)
+static int by_name(const void *a, const void *b)
 {
-    return bytes_hash(name, 0) % SHARES_BUCKETS;
+    const struct share *x = a, *y = b;
+    return x->kind != y->kind ? (int)x->kind - (int)y->kind : bytes_compare(x->name, y->name);
 }
 
 struct share *shares_find(struct shares *s, enum total_kind kind, struct hearsay_bytes name)
 {
-    struct share *share = s->buckets[bucket_of(name)];
-    while (share != nullptr && (share->kind != kind || !bytes_equal(share->name, name))) {
-        share = share->next;
-    }
-    return share;
+    return tree_find(s->tree, &(struct share){.kind = kind, .name = name}, by_name);
 }
 
 struct share *shares_next(struct shares *s, const struct share *previous)
 {
-    struct share *share = previous == nullptr ? s->buckets[0] : previous->next;
-    for (size_t at = previous == nullptr ? 1 : bucket_of(previous->name) + 1; share == nullptr && at < SHARES_BUCKETS; at++) {
-        share = s->buckets[at];
-    }
-    return share;
+    return tree_next(s->tree, previous, by_name);
 }
 
-struct share *shares_insert(struct shares *s, enum total_kind kind, struct hearsay_bytes name)
+/* A window that has ended only waits to expire. It causes no writes, and the store bounds the number of such shares. */
+static void count_place(struct shares *s, struct share *share)
+{
+    bool is_expiring = share->kind == TOTAL_COUNTER && share->ttl_ms != 0 && !share->is_pending;
+    s->places -= share->has_place;
+    share->has_place = !is_expiring && !share->is_deleted;
+    s->places += share->has_place;
+}
+
+struct share *shares_insert(struct shares *s, enum total_kind kind, struct hearsay_bytes name, uint64_t ttl_ms)
 {
     struct share *share = malloc(sizeof *share + name.size);
     if (share == nullptr) {
         return nullptr;
     }
 
-    struct share **bucket = &s->buckets[bucket_of(name)];
-    *share = (struct share){.next = *bucket, .kind = kind};
+    *share = (struct share){.kind = kind, .ttl_ms = ttl_ms};
     share->name = bytes_of(memcpy(share->name_bytes, name.data, name.size), name.size);
-    *bucket = share;
-    s->count++;
+    if (tsearch(share, &s->tree, by_name) == nullptr) {
+        free(share);
+        return nullptr;
+    }
+
+    count_place(s, share);
     return share;
+}
+
+void shares_set_pending(struct shares *s, struct share *share, bool is_pending)
+{
+    if (is_pending && !share->is_pending) {
+        LIST_PUSH(s->pending, share);
+    } else if (!is_pending && share->is_pending) {
+        LIST_TAKE(s->pending, share);
+    }
+
+    share->is_pending = is_pending;
+    count_place(s, share);
+}
+
+void shares_mark_changed(struct shares *s, struct share *share)
+{
+    share->is_changed = true;
+    shares_set_pending(s, share, true);
+    if (!s->is_due) { /* an atomic store costs far more than a load */
+        s->is_due = true;
+    }
+}
+
+void shares_mark_deleted(struct shares *s, struct share *share)
+{
+    share->value = 0;
+    share->ttl_ms = 0;
+    share->is_deleted = true;
+    shares_mark_changed(s, share);
 }
 
 void shares_set_refusal(struct shares *s, struct share *share, hearsay_err refusal)
@@ -61,14 +96,15 @@ void shares_set_refusal(struct shares *s, struct share *share, hearsay_err refus
 void shares_remove(struct shares *s, struct share *share)
 {
     shares_set_refusal(s, share, HEARSAY_OK);
-    LIST_UNLINK(share, s->buckets[bucket_of(share->name)], share, next);
-    s->count--;
+    shares_set_pending(s, share, false);
+    s->places -= share->has_place;
+    tdelete(share, &s->tree, by_name);
     free(share);
 }
 
 void shares_deinit(struct shares *s)
 {
-    while (s->count > 0) {
+    while (s->tree != nullptr) {
         shares_remove(s, shares_next(s, nullptr));
     }
     pthread_mutex_destroy(&s->lock);
@@ -86,48 +122,90 @@ bool shares_is_name(struct hearsay_bytes name)
     return name.size > 0 && name.size <= HEARSAY_TOTAL_NAME_MAX;
 }
 
-static hearsay_err check_new(const struct shares *s, struct hearsay_bytes name)
+/* share is nullptr for a new name. */
+static hearsay_err check_change(const struct shares *s, const struct share *share)
 {
-    if (!shares_is_name(name)) {
-        return HEARSAY_ERR_NAME;
-    }
-    if (s->refused > 0) {
+    if (share == nullptr && s->refused > 0) {
         return s->refusal;
     }
-    return s->count < HEARSAY_TOTALS_MAX ? HEARSAY_OK : HEARSAY_ERR_TOO_LARGE;
+    if (share != nullptr && (share->refusal != HEARSAY_OK || share->has_place)) {
+        return share->refusal;
+    }
+    return s->places < HEARSAY_TOTALS_MAX ? HEARSAY_OK : HEARSAY_ERR_TOO_LARGE;
+}
+
+/* Returns false if memory is out. */
+static bool wake_node(struct shares *s)
+{
+    if (s->is_due) {
+        return true;
+    }
+    s->is_due = true; /* first, because the woken thread reads it without the lock */
+    return s->wake(s->host);
+}
+
+static hearsay_err delete_share(struct shares *s, struct share *share)
+{
+    if (share == nullptr || share->is_deleted) {
+        return HEARSAY_OK;
+    }
+    if (!wake_node(s)) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+
+    shares_mark_deleted(s, share);
+    return HEARSAY_OK;
+}
+
+/* A gauge with a time to live must be written even if its value stays the same. */
+static bool is_news(const struct share *share, int64_t value, uint64_t ttl_ms)
+{
+    if (share == nullptr || share->is_deleted || (share->kind == TOTAL_GAUGE && ttl_ms != 0)) {
+        return true;
+    }
+    return share->value != value || share->ttl_ms != ttl_ms;
 }
 
 static hearsay_err apply_change(struct shares *s, const struct total_change *change)
 {
     struct share *share = shares_find(s, change->kind, change->name);
-    hearsay_err err = share == nullptr ? check_new(s, change->name) : share->refusal;
+    if (share == nullptr && !shares_is_name(change->name)) {
+        return HEARSAY_ERR_NAME;
+    }
+    if (change->is_delete) {
+        return delete_share(s, share);
+    }
+
+    hearsay_err err = check_change(s, share);
     if (err != HEARSAY_OK) {
         return err;
     }
 
     int64_t value = change->number;
-    if (share != nullptr && change->kind == TOTAL_COUNTER && ckd_add(&value, share->value, change->number)) {
-        return HEARSAY_ERR_RANGE;
+    uint64_t ttl_ms = change->ttl_ms;
+    if (share != nullptr && change->kind == TOTAL_COUNTER) {
+        if (ckd_add(&value, share->value, change->number)) {
+            return HEARSAY_ERR_RANGE;
+        }
+        ttl_ms = ttl_ms != 0 ? ttl_ms : share->ttl_ms;
     }
-    if (share != nullptr && share->value == value && share->ttl_ms == change->ttl_ms) {
+    if (!is_news(share, value, ttl_ms)) {
         return HEARSAY_OK;
     }
 
-    if (!s->is_due) {
-        s->is_due = true; /* first, because the woken thread reads it without the lock */
-        if (!s->wake(s->host)) {
-            return HEARSAY_ERR_NO_MEMORY;
-        }
+    if (!wake_node(s)) {
+        return HEARSAY_ERR_NO_MEMORY;
     }
-
-    share = share != nullptr ? share : shares_insert(s, change->kind, change->name);
+    share = share != nullptr ? share : shares_insert(s, change->kind, change->name, ttl_ms);
     if (share == nullptr) {
         return HEARSAY_ERR_NO_MEMORY;
     }
 
     share->value = value;
-    share->ttl_ms = change->ttl_ms;
-    share->is_changed = true;
+    share->ttl_ms = ttl_ms;
+    share->is_renewed = true;
+    share->is_deleted = false;
+    shares_mark_changed(s, share);
     return HEARSAY_OK;
 }
 

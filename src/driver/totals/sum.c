@@ -115,7 +115,7 @@ hearsay_err totals_read(struct totals *t, enum total_kind kind, struct hearsay_b
 
     pthread_mutex_lock(&t->shares.lock);
     const struct share *own = shares_find(&t->shares, kind, name);
-    if (own != nullptr) {
+    if (own != nullptr && !own->is_deleted) {
         totals_sum_add(&sum, own->value);
     }
     pthread_mutex_unlock(&t->shares.lock);
@@ -137,7 +137,8 @@ const char *hearsay_totals_error(hearsay_err err)
     case HEARSAY_ERR_RANGE:
         return "the sum would overflow a signed number of 64 bits: count in larger units, or under a new name";
     case HEARSAY_ERR_TOO_LARGE:
-        return "this process has shares in 1024 counters and gauges already: use fewer names, or give counters a time to live";
+        return "this process has shares in 1024 counters and gauges already: use fewer names, delete gauges, or give counters a time "
+               "to live";
     case HEARSAY_ERR_STORE_FULL:
         return "the store is full, or its disk cannot be written: make room, or raise store_entries_max or store_bytes_max_mib";
     default:

@@ -13,6 +13,7 @@
 constexpr uint32_t TOTALS_INTERVAL_MAX_MS = 1000;
 constexpr uint64_t TOTALS_SPREAD_US = 1000000; /* a younger write may not have reached anybody yet */
 constexpr uint64_t TOTALS_MEET_US = 600000000; /* so long after its start, a node knows the members that still run */
+constexpr unsigned TOTALS_HLC_COUNT_BITS = 16; /* the bits above them are milliseconds */
 
 void totals_init(struct totals *t, struct totals_host host, const struct hearsay_options *options, uint64_t life)
 {
@@ -60,6 +61,14 @@ static struct share *next_share(struct totals *t, const struct share *previous)
     return share;
 }
 
+static struct share *next_pending(struct totals *t, const struct share *previous)
+{
+    lock_shares(t);
+    struct share *share = previous == nullptr ? t->shares.pending : previous->next;
+    unlock_shares(t);
+    return share;
+}
+
 static void remove_share(struct totals *t, struct share *share)
 {
     t->writing -= share->ticket != 0;
@@ -68,30 +77,69 @@ static void remove_share(struct totals *t, struct share *share)
     unlock_shares(t);
 }
 
+static bool get_entry(const struct totals *t, enum total_kind kind, struct hearsay_bytes name, struct hearsay_entry *entry)
+{
+    char room[HEARSAY_KEY_MAX];
+    return hearsay_get(t->host.node, totals_key(room, kind, name, t->owners[kind]), entry);
+}
+
 /* ---- writing ---- */
 
 /* The share stays in memory, and is written again after the interval. */
 static void note_refusal(struct totals *t, struct share *share, hearsay_err err)
 {
     lock_shares(t);
-    share->is_changed = t->shares.is_due = true;
+    shares_mark_changed(&t->shares, share);
     shares_set_refusal(&t->shares, share, err);
     unlock_shares(t);
 }
 
+/* Under the lock. Returns the time to live for the next write. Only the program renews a gauge, so a repeated write gets what is left. */
+static uint64_t take_ttl(struct totals *t, uint64_t now, struct share *share)
+{
+    if (share->is_renewed) {
+        share->is_renewed = false;
+        share->renewed_at = now;
+    }
+    if (share->kind == TOTAL_COUNTER || share->ttl_ms == 0) {
+        return share->ttl_ms;
+    }
+
+    uint64_t age_ms = (now - share->renewed_at) / 1000;
+    if (age_ms >= share->ttl_ms) {
+        shares_mark_deleted(&t->shares, share);
+        return 0;
+    }
+    return share->ttl_ms - age_ms;
+}
+
+/* Writes or deletes the share's entry. A deleted share that has no entry is removed instead. */
 static hearsay_err write_share(struct totals *t, uint64_t now, struct share *share, uint32_t copies)
 {
+    bool has_entry = share->ticket != 0 || get_entry(t, share->kind, share->name, &(struct hearsay_entry){});
+
     lock_shares(t);
+    struct totals_write write = {.ttl_ms = take_ttl(t, now, share), .copies = copies};
     int64_t value = share->value;
-    uint64_t ttl_ms = share->ttl_ms;
+    bool is_deleted = share->is_deleted;
+    if (is_deleted && !has_entry) {
+        shares_remove(&t->shares, share);
+        unlock_shares(t);
+        return HEARSAY_OK;
+    }
     share->is_changed = false;
+    shares_set_pending(&t->shares, share, true);
     unlock_shares(t);
 
     char room[HEARSAY_KEY_MAX], text[24];
+    write.key = totals_key(room, share->kind, share->name, t->owners[share->kind]);
+    if (!is_deleted) {
+        snprintf(text, sizeof text, "%" PRId64, value);
+        write.value = bytes_of_string(text);
+    }
+
     uint32_t ticket = 0;
-    snprintf(text, sizeof text, "%" PRId64, value);
-    struct hearsay_bytes key = totals_key(room, share->kind, share->name, t->owners[share->kind]);
-    hearsay_err err = t->host.write(t->host.context, &(struct totals_write){key, bytes_of_string(text), ttl_ms, copies}, &ticket);
+    hearsay_err err = t->host.write(t->host.context, &write, &ticket);
     if (err != HEARSAY_OK) {
         note_refusal(t, share, err);
         return err;
@@ -116,7 +164,8 @@ static bool is_changed(struct totals *t, const struct share *share)
 static bool write_changed(struct totals *t, uint64_t now)
 {
     bool has_tried = false;
-    for (struct share *share = nullptr; (share = next_share(t, share)) != nullptr;) {
+    for (struct share *next, *share = next_pending(t, nullptr); share != nullptr; share = next) {
+        next = next_pending(t, share);
         if (share->ticket == 0 && is_changed(t, share)) {
             (void)write_share(t, now, share, 1);
             has_tried = true;
@@ -207,7 +256,7 @@ hearsay_err totals_change(struct totals *t, uint64_t now, const struct total_cha
         return HEARSAY_ERR_STORE_OFF;
     }
 
-    bool is_new = find_share(t, change->kind, change->name) == nullptr;
+    bool is_new = !change->is_delete && find_share(t, change->kind, change->name) == nullptr;
     hearsay_err err = shares_change(&t->shares, change);
     if (err != HEARSAY_OK || !is_new) {
         return err;
@@ -250,58 +299,84 @@ bool totals_close(struct totals *t, uint64_t now, uint32_t copies)
 
 bool totals_has_unwritten(struct totals *t)
 {
-    struct share *share = next_share(t, nullptr);
+    struct share *share = next_pending(t, nullptr);
     while (share != nullptr && (share->kind != TOTAL_COUNTER || !share->is_changed)) {
-        share = next_share(t, share);
+        share = next_pending(t, share);
     }
     return share != nullptr;
 }
 
 /* ---- following the store ---- */
 
-/* A counter's entry may expire, or be deleted or restored. The share then goes on from there, with the counts that were not written yet. */
-static void follow_counter(struct totals *t, struct hearsay_bytes name, bool has_entry, int64_t stored)
+/* A counter's entry has gone or been replaced. The share goes on from there, with the counts that were not written yet. */
+static void follow_counter(struct totals *t, struct share *share, const struct hearsay_entry *entry, int64_t stored)
 {
-    struct share *share = shares_find(&t->shares, TOTAL_COUNTER, name);
-    if (share == nullptr && has_entry) {
-        share = shares_insert(&t->shares, TOTAL_COUNTER, name);
-    }
-    if (share == nullptr || share->ticket != 0) {
+    if (entry == nullptr && !share->is_changed) {
+        shares_remove(&t->shares, share);
         return;
     }
 
     int64_t value;
-    if (!has_entry && !share->is_changed) {
-        shares_remove(&t->shares, share);
-    } else if (!ckd_sub(&value, share->value, share->stored) && !ckd_add(&value, value, stored)) {
+    if (!ckd_sub(&value, share->value, share->stored) && !ckd_add(&value, value, stored)) {
         share->value = value;
         share->stored = stored;
+        share->version = entry != nullptr ? entry->version.hlc : 0;
     }
 }
 
-/* A gauge is what its member says, so an entry that differs is replaced. One that a former process has left is deleted. */
-static void follow_gauge(struct totals *t, struct hearsay_bytes name, bool has_entry, int64_t stored)
+/* A restore has brought back a counter's entry. A gauge without a share is one that a former process has left. */
+static void follow_stray(struct totals *t, enum total_kind kind, struct hearsay_bytes name, const struct hearsay_entry *entry,
+                         int64_t stored)
 {
-    struct share *share = shares_find(&t->shares, TOTAL_GAUGE, name);
-    if (share == nullptr && has_entry) {
+    if (kind == TOTAL_GAUGE) {
         t->must_sweep = t->shares.is_due = true;
-    } else if (share != nullptr && share->ticket == 0 && (!has_entry || stored != share->stored)) {
-        share->is_changed = t->shares.is_due = true;
+        return;
+    }
+
+    uint64_t ttl_ms = entry->expires_hlc == 0 ? 0 : (entry->expires_hlc - entry->version.hlc) >> TOTALS_HLC_COUNT_BITS;
+    struct share *share = shares_insert(&t->shares, kind, name, ttl_ms);
+    if (share != nullptr) {
+        follow_counter(t, share, entry, stored);
+    }
+}
+
+/* Under the lock. entry is nullptr if there is none. */
+static void follow_share(struct totals *t, enum total_kind kind, struct hearsay_bytes name, const struct hearsay_entry *entry,
+                         int64_t stored)
+{
+    struct share *share = shares_find(&t->shares, kind, name);
+    if (share != nullptr && (share->ticket != 0 || (entry != nullptr && entry->version.hlc == share->version))) {
+        return;
+    }
+
+    if (share != nullptr && share->is_deleted) { /* the entry that it had to delete is gone */
+        shares_remove(&t->shares, share);
+        share = nullptr;
+    }
+
+    if (share != nullptr && kind == TOTAL_COUNTER) {
+        follow_counter(t, share, entry, stored);
+    } else if (share != nullptr) { /* a gauge is what its member says */
+        shares_mark_changed(&t->shares, share);
+    } else if (entry != nullptr) {
+        follow_stray(t, kind, name, entry, stored);
     }
 }
 
 static void follow_entry(struct totals *t, enum total_kind kind, struct hearsay_bytes name)
 {
-    char room[HEARSAY_KEY_MAX];
     struct hearsay_entry entry;
     int64_t stored = 0;
-    bool has_entry = hearsay_get(t->host.node, totals_key(room, kind, name, t->owners[kind]), &entry);
+    bool has_entry = get_entry(t, kind, name, &entry);
     if (has_entry && !totals_parse(entry.value, &stored)) {
         return; /* reads report the damage, and the share's next write repairs it */
     }
 
+    char copy[HEARSAY_TOTAL_NAME_MAX]; /* the name may be that of a share that is removed */
+    name = bytes_of(memcpy(copy, name.data, name.size), name.size);
+
     lock_shares(t);
-    (kind == TOTAL_COUNTER ? follow_counter : follow_gauge)(t, name, has_entry, stored);
+    follow_share(t, kind, name, has_entry ? &entry : nullptr, stored);
     unlock_shares(t);
 }
 
@@ -314,18 +389,63 @@ static void follow_all(struct totals *t)
     t->must_sweep = t->shares.is_due = true;
 }
 
+/* Returns false unless the key is that of one of our shares of this kind. */
+static bool split_own_key(const struct totals *t, struct hearsay_bytes key, enum total_kind kind, struct hearsay_bytes *name)
+{
+    struct hearsay_bytes owner;
+    return totals_split_key(key, kind, name, &owner) && bytes_equal(owner, bytes_of_string(t->owners[kind]));
+}
+
+/* A write that is under way may bring the old counts back, so the share stays until its entry is gone. */
+static void drop_counts(struct totals *t, struct hearsay_bytes name)
+{
+    lock_shares(t);
+    struct share *share = shares_find(&t->shares, TOTAL_COUNTER, name);
+    if (share != nullptr) {
+        share->stored = share->writing = 0;
+        shares_mark_deleted(&t->shares, share);
+    }
+    unlock_shares(t);
+}
+
+/* The tombstone would come too late: until the disk has it, we could write the old counts over it, and new counts would go with them. */
+void totals_on_delete(struct totals *t, struct hearsay_bytes key)
+{
+    struct hearsay_bytes name;
+    if (split_own_key(t, key, TOTAL_COUNTER, &name)) {
+        drop_counts(t, name);
+    }
+}
+
+/* A time to live counts from the last change. So a share that waits for its next write loses nothing when its entry expires. */
+static void follow_expiry(struct totals *t, enum total_kind kind, struct hearsay_bytes name, uint64_t version)
+{
+    lock_shares(t);
+    struct share *share = shares_find(&t->shares, kind, name);
+    if (share != nullptr && kind == TOTAL_COUNTER) {
+        share->stored = 0;
+    } else if (share != nullptr && share->ticket == 0 && share->version == version && !share->is_renewed) {
+        shares_mark_deleted(&t->shares, share);
+    }
+    unlock_shares(t);
+}
+
+static bool is_written_here(const struct totals *t, const struct hearsay_entry *entry)
+{
+    return entry->version.origin == hearsay_store_origin(t->host.node, t->owners[TOTAL_GAUGE]);
+}
+
 static void follow_key(struct totals *t, enum total_kind kind, const struct hearsay_entry *entry)
 {
-    struct hearsay_bytes name, owner;
-    if (!totals_split_key(entry->key, kind, &name, &owner) || !bytes_equal(owner, bytes_of_string(t->owners[kind]))) {
+    struct hearsay_bytes name;
+    if (!split_own_key(t, entry->key, kind, &name)) {
         return;
     }
 
-    /* A time to live counts from the last change. So a share that waits for its next write loses nothing when its entry expires. */
-    bool has_expired = entry->is_tombstone && entry->expires_hlc != 0;
-    struct share *share = has_expired ? find_share(t, kind, name) : nullptr;
-    if (share != nullptr && is_changed(t, share)) {
-        share->stored = 0;
+    if (entry->is_tombstone && entry->expires_hlc != 0) {
+        follow_expiry(t, kind, name, entry->version.hlc);
+    } else if (entry->is_tombstone && kind == TOTAL_COUNTER && !is_written_here(t, entry)) {
+        drop_counts(t, name);
     }
     follow_entry(t, kind, name);
 }
@@ -343,18 +463,20 @@ static void follow_changes(struct totals *t)
     }
 }
 
-static void end_write(struct totals *t, struct share *share, bool is_stored)
+static void end_write(struct totals *t, struct share *share, const struct hearsay_event *done)
 {
     t->writing--;
     share->ticket = 0;
-    if (!is_stored) {
+    if (done->copies == 0) {
         note_refusal(t, share, HEARSAY_ERR_STORE_FULL);
         return;
     }
 
     share->stored = share->writing;
+    share->version = done->hlc;
     lock_shares(t);
     shares_set_refusal(&t->shares, share, HEARSAY_OK);
+    shares_set_pending(&t->shares, share, share->is_changed);
     if (share->is_changed) {
         t->shares.is_due = true;
     }
@@ -376,14 +498,14 @@ static bool take_write_done(struct totals *t, const struct hearsay_event *done)
     }
 
     lock_shares(t);
-    struct share *share = shares_next(&t->shares, nullptr);
+    struct share *share = t->shares.pending;
     while (share != nullptr && share->ticket != done->ticket) {
-        share = shares_next(&t->shares, share);
+        share = share->next;
     }
     unlock_shares(t);
 
     if (share != nullptr) {
-        end_write(t, share, done->copies > 0);
+        end_write(t, share, done);
     }
     return share != nullptr;
 }

@@ -56,6 +56,8 @@ uint64_t totals_deadline(const struct totals *t);
 void totals_tick(struct totals *t, uint64_t now);
 /* Returns true if the event ends one of our writes, and so does not concern the program. */
 bool totals_on_event(struct totals *t, const struct hearsay_event *event);
+/* After the node has accepted a delete that is not ours. If the key is one of our counters, that share drops what it has counted so far. */
+void totals_on_delete(struct totals *t, struct hearsay_bytes key);
 /* As shares_change, but it writes a new share at once, so that the caller hears of a refusal. No other thread may count in this name. */
 [[nodiscard]] hearsay_err totals_change(struct totals *t, uint64_t now, const struct total_change *change);
 /* Before a leave or a stop: refuses further changes, writes the counters, and deletes the gauges. Returns whether it has written.

@@ -8,9 +8,25 @@
 #include "driver/driver.h"
 #include "driver/system.h"
 
+static hearsay_err delete_entry(struct hearsay_uv *uv, struct hearsay_bytes key, uint32_t copies, uint32_t *ticket)
+{
+    door_tell_clock(&uv->door);
+    return door_apply(&uv->door, &(struct input){.kind = INPUT_DELETE, .entry.key = key, .copies = copies}, ticket);
+}
+
+/* It is here because the program's deletes concern the shares, and their own do not. */
+hearsay_err hearsay_uv_delete(struct hearsay_uv *uv, struct hearsay_bytes key, uint32_t copies, uint32_t *ticket)
+{
+    hearsay_err err = delete_entry(uv, key, copies, ticket);
+    if (err == HEARSAY_OK) {
+        totals_on_delete(&uv->totals, key);
+    }
+    return err;
+}
+
 static hearsay_err write_entry(void *uv, const struct totals_write *w, uint32_t *ticket)
 {
-    return w->value.data == nullptr ? hearsay_uv_delete(uv, w->key, w->copies, ticket)
+    return w->value.data == nullptr ? delete_entry(uv, w->key, w->copies, ticket)
                                     : hearsay_uv_put(uv, w->key, w->value, w->ttl_ms, w->copies, ticket);
 }
 
@@ -59,12 +75,25 @@ void uv_totals_close(struct hearsay_uv *uv, uint32_t copies)
 
 hearsay_err hearsay_uv_add(struct hearsay_uv *uv, const char *counter, int64_t amount, uint64_t ttl_ms)
 {
-    return shares_change(&uv->totals.shares, &(struct total_change){TOTAL_COUNTER, bytes_of_string(counter), amount, ttl_ms});
+    struct total_change change = {.kind = TOTAL_COUNTER, .name = bytes_of_string(counter), .number = amount, .ttl_ms = ttl_ms};
+    return shares_change(&uv->totals.shares, &change);
 }
 
 hearsay_err hearsay_uv_set_gauge(struct hearsay_uv *uv, const char *gauge, int64_t value)
 {
-    return shares_change(&uv->totals.shares, &(struct total_change){TOTAL_GAUGE, bytes_of_string(gauge), value, 0});
+    return hearsay_uv_set_gauge_with_ttl(uv, gauge, value, 0);
+}
+
+hearsay_err hearsay_uv_set_gauge_with_ttl(struct hearsay_uv *uv, const char *gauge, int64_t value, uint64_t ttl_ms)
+{
+    struct total_change change = {.kind = TOTAL_GAUGE, .name = bytes_of_string(gauge), .number = value, .ttl_ms = ttl_ms};
+    return shares_change(&uv->totals.shares, &change);
+}
+
+hearsay_err hearsay_uv_delete_gauge(struct hearsay_uv *uv, const char *gauge)
+{
+    struct total_change change = {.kind = TOTAL_GAUGE, .name = bytes_of_string(gauge), .is_delete = true};
+    return shares_change(&uv->totals.shares, &change);
 }
 
 hearsay_err hearsay_uv_read_counter(struct hearsay_uv *uv, const char *counter, struct hearsay_total *total)
