@@ -13,7 +13,7 @@ from stage import NET, Agent, play, within
 
 COMMANDS = [("POST", "/v1/events/x"), ("POST", "/v1/queries/x"), ("GET", "/v1/queries/x"), ("POST", "/v1/answers/x?id=1-1"),
             ("PUT", "/v1/self/tags/x"), ("DELETE", "/v1/self/tags/x"), ("POST", "/v1/self/services"), ("DELETE", "/v1/self/services/x"),
-            ("PUT", "/v1/self/health/x?state=passing"), ("POST", "/v1/counters/x"), ("PUT", "/v1/gauges/x")]
+            ("PUT", "/v1/self/health/x?state=passing"), ("POST", "/v1/counters/x"), ("PUT", "/v1/gauges/x"), ("DELETE", "/v1/gauges/x")]
 WORKER = json.dumps({"name": "worker", "port": 80, "checks": [{"ttl": "10m"}]})
 
 

@@ -115,6 +115,7 @@ def try_totals(api):
     for method, target in ("POST", "/v1/counters/hits"), ("PUT", "/v1/gauges/load"):
         api.call(method, target, "-3")
         api.call("GET", f"{target}?partial")
+    api.call("DELETE", "/v1/gauges/load")
 
 
 def try_services(api):

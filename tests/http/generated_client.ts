@@ -52,7 +52,8 @@ expect([refusal.response?.status, refusal.error?.error.endsWith("register it aga
 
 await api.addToCounter({ path: { name: "hits" }, query: { ttl: "1m" }, body: 5 });
 expect(Number((await api.readCounter({ path: { name: "hits" } })).data?.total), 5);
-await api.setGauge({ path: { name: "load" }, body: -3 });
+await api.setGauge({ path: { name: "load" }, query: { ttl: "1m" }, body: -3 });
 expect(Number((await api.readGauge({ path: { name: "load" }, query: { partial: true } })).data?.least), -3);
+expect(Number((await api.deleteGauge({ path: { name: "load" } })).data?.shares), 0);
 
 process.exit(0); // the streams are still open

@@ -3,6 +3,7 @@
 #
 # Counters and gauges of agents, over HTTP and on the command line: agents.py PROGRAM [TEST…].
 import json
+import re
 import signal
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -64,6 +65,53 @@ def a_gauge_counts_the_living(stage):
     all_have(LOAD, -1, a, b)
 
 
+def a_gauge_can_be_deleted_and_can_expire(stage):
+    a, b = agents = [start(stage, number) for number in (1, 2)]
+    meet(*agents)
+    call(a, "PUT", LOAD, "40")
+    for delete in lambda: call(b, "DELETE", LOAD)["total"], lambda: int(b.run("gauge delete", "load")):
+        call(b, "PUT", LOAD, "2")
+        all_have(LOAD, 42, *agents)
+        assert delete() == delete() == 40
+        all_have(LOAD, 40, a)
+    assert call(a, "GET", LOAD) == {"total": 40, "shares": 1, "least": 40, "most": 40, "complete": True}
+
+    assert call(b, "PUT", LOAD + "?ttl=1s", "2")["total"] == 42
+    assert a.run("gauge set", "--ttl", "1s", "other", "3") == "3\n"
+    all_have(LOAD, 40, b, a)
+    all_have("/v1/gauges/other", 0, *agents)
+    assert re.findall(r"_gauge/\S+", a.run("kv list")) == ["_gauge/load/n1"]
+
+
+def a_delete_drops_the_counts_that_are_not_written_yet(stage):
+    a = start(stage, 1, "--data-dir", str(stage.work / "data"))
+    for _ in range(3):
+        assert [call(a, "POST", HITS)["total"] for _ in range(5)] == [1, 2, 3, 4, 5]
+        within("the share has a key", lambda: "_counter/hits/" in a.run("kv list"))
+        a.run("kv delete", "--prefix", "_counter/hits/")
+        assert call(a, "GET", HITS)["shares"] == 0
+
+
+def a_number_alone_is_no_name(stage):
+    a = start(stage)
+    for amount in "5", "-3", "+4", "0.5", "5\r", "9" * 100000:
+        done = a.call("counter add", amount)
+        assert done.returncode == 2 and "name seems to be missing" in done.stderr and len(done.stderr) < 300, done
+    assert a.run("kv list") == ""
+
+    assert [a.run("counter add", name) for name in ("2027-01", "10.0.0.1", "5xx", "inf")] == ["1\n"] * 4
+    assert a.run("counter add", "404", "2") == a.run("counter get", "404") == "2\n"
+
+
+def an_error_quotes_only_the_start_of_its_input(stage):
+    a = start(stage)
+    for text in "é" * 50000, "1\n" * 50000:
+        for command in "counter add", "gauge set":
+            for arguments in ("hits", text), (text, "1"):
+                done = a.call(command, *arguments)
+                assert done.returncode != 0 and len(done.stderr) < 300 and done.stderr.count("\n") <= 2, done.stderr[:500]
+
+
 def a_stop_hands_over_the_deletes_of_its_gauges(stage):
     """The next process may be unable to delete them: it has no store, or is of a release without gauges."""
     a = start(stage, 1)
@@ -121,7 +169,10 @@ def bad_input_changes_nothing(stage):
         assert a.call("counter add", "hits", body).returncode == 2
     refused(400, "whole number", a, "PUT", LOAD)
     refused(400, "ttl must be", a, "POST", HITS + "?ttl=0s")
-    refused(400, "unknown parameter", a, "PUT", LOAD + "?ttl=1s", "1")
+    refused(400, "unknown parameter", a, "DELETE", LOAD + "?ttl=1s")
+    refused(400, "1 to 200 bytes", a, "DELETE", "/v1/gauges/")
+    refused(405, "GET, HEAD, PUT, DELETE", a, "POST", LOAD, "1")
+    refused(405, "GET, HEAD, POST", a, "DELETE", HITS)
     refused(405, "GET, HEAD, POST", a, "PUT", HITS, "1")
     refused(409, "overflow", a, "POST", HITS, str(2**63 - 7))
     assert a.run("counter get", "hits") == "7\n"
@@ -136,6 +187,7 @@ def bad_input_changes_nothing(stage):
     done = a.call("counter get", "hits")
     assert (done.returncode, done.stdout) == (0, "8\n") and "_counter/hits/edited" in done.stderr
 
+    call(a, "POST", "/v1/counters/window?ttl=1h")  # it takes no name once it is written
     for number in range(1023):
         call(a, "POST", f"/v1/counters/{number}")
     refused(409, "1024 counters", a, "PUT", LOAD, "1")
@@ -167,6 +219,7 @@ def a_token_needs_the_rights_of_the_keys(stage):
     assert call(a, "POST", HITS, token="app")["total"] == call(a, "GET", HITS, token="reader")["total"] == 1
     assert call(a, "GET", LOAD, token="app")["shares"] == 0
     refused(403, "'write:_gauge/load/'", a, "PUT", LOAD, "1", token="app")
+    refused(403, "'write:_gauge/load/'", a, "DELETE", LOAD, token="app")
     refused(403, "'read:_counter/hits2/'", a, "GET", HITS + "2", token="app")
     refused(400, "no slash", a, "POST", HITS + "/../other", token="app")
     refused(403, "may only read", a, "POST", HITS, token="reader")
@@ -176,4 +229,6 @@ play_side_by_side([workers_lose_no_count_in_a_rolling_restart, a_lone_agent_keep
                    a_gauge_counts_the_living, a_stop_hands_over_the_deletes_of_its_gauges, the_stored_shares_of_0_15_0_are_understood,
                    a_restore_or_a_delete_sets_counters_back_but_not_gauges, bad_input_changes_nothing,
                    a_full_store_refuses_a_new_name_at_once, a_read_says_that_the_store_is_incomplete,
-                   a_token_needs_the_rights_of_the_keys])
+                   a_token_needs_the_rights_of_the_keys, a_gauge_can_be_deleted_and_can_expire,
+                   a_delete_drops_the_counts_that_are_not_written_yet, a_number_alone_is_no_name,
+                   an_error_quotes_only_the_start_of_its_input])

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The operations of counters and gauges. The agent has one share of each name, to which all its clients contribute.
+ * The operations of counters and gauges. The agent has one share of each name, which all its clients change.
  */
 #ifndef HEARSAY_AGENT_OPS_TOTALS_H
 #define HEARSAY_AGENT_OPS_TOTALS_H

@@ -24,6 +24,19 @@ void total_requests_get(struct session *session, uint64_t seq, struct hearsay_by
     }
 }
 
+static void change_total(struct session *session, uint64_t seq, const struct total_change *change)
+{
+    struct total_answer answer;
+    if (!session_refuses(session, seq, ops_change_total(session->agent, change, &answer))) {
+        answer_total(session, seq, &answer);
+    }
+}
+
+void total_requests_delete(struct session *session, uint64_t seq, struct hearsay_bytes name)
+{
+    change_total(session, seq, &(struct total_change){.kind = session->variant, .name = name, .is_delete = true});
+}
+
 bool total_requests_change(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     struct total_change change = {.kind = session->variant};
@@ -31,9 +44,6 @@ bool total_requests_change(struct session *session, uint64_t seq, struct hearsay
         return false;
     }
 
-    struct total_answer answer;
-    if (!session_refuses(session, seq, ops_change_total(session->agent, &change, &answer))) {
-        answer_total(session, seq, &answer);
-    }
+    change_total(session, seq, &change);
     return true;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * /v1/counters/NAME and /v1/gauges/NAME. The body of a change is a number, and each answer has the total.
+ * /v1/counters/NAME and /v1/gauges/NAME. The body of an add or a set is a number, and each answer has the total.
  */
 #include "agent/ops/totals.h"
 #include "agent/web/web.h"
@@ -50,7 +50,9 @@ void web_total_get(struct call *call)
 void web_total_change(struct call *call)
 {
     struct total_change change = {.kind = kind_of(call), .name = bytes_of_string(call->name), .number = 1};
-    bool needs_body = change.kind == TOTAL_GAUGE || call->request->body.size > 0;
+    change.is_delete = strcmp(call->request->method, "DELETE") == 0;
+
+    bool needs_body = !change.is_delete && (change.kind == TOTAL_GAUGE || call->request->body.size > 0);
     if (needs_body && !totals_parse(call->request->body, &change.number)) {
         call->fault =
             "the body must be a whole number of 64 bits, such as 7 or -3, and nothing was changed; send fractions in a smaller unit";

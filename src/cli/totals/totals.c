@@ -14,6 +14,7 @@
 
 constexpr unsigned POLL_MS = 100;
 constexpr unsigned PATIENCE_MS = 5000;
+constexpr size_t QUOTED_MAX = 40; /* bytes of an argument in an error */
 
 static const char *ttl;
 
@@ -26,7 +27,7 @@ struct answer {
 static bool ask(struct client *client, const char *request, const struct field *fields, struct answer *a)
 {
     struct hearsay_bytes object;
-    client->unsupported = "this agent has no counters and gauges: upgrade it, or ask another one with --rpc-addr";
+    client->unsupported = "this agent is too old for this command: upgrade it, or ask another one with --rpc-addr";
     if (!client_ask_fields(client, request, fields) || !client_next(client, &object, false)) {
         return false;
     }
@@ -80,19 +81,10 @@ static int read_total(const char *request, const char *name)
 }
 
 /* A change that has counted succeeds even if the total is incomplete, or a script would repeat it. */
-static int change_total(const char *request, const char *name, const char *text)
+static int change_total(const char *request, const struct field *fields)
 {
-    int64_t number;
-    uint64_t ttl_ms = 0;
-    if (!totals_parse(bytes_of_string(text), &number)) {
-        return COMMAND_USAGE("'%s' is not a whole number of 64 bits, such as 7 or -3; give fractions in a smaller unit", text);
-    }
-    if (ttl != nullptr && !value_span("ttl", ttl, &ttl_ms)) {
-        return EXIT_USAGE;
-    }
-
     struct answer answer;
-    if (!ask(client_connect(), request, FIELDS(field_str("Name", name), field_int("Value", number), field_uint("TTL", ttl_ms)), &answer)) {
+    if (!ask(client_connect(), request, fields, &answer)) {
         return EXIT_FAILED;
     }
 
@@ -103,16 +95,53 @@ static int change_total(const char *request, const char *name, const char *text)
     return EXIT_DONE;
 }
 
+static int refuse_argument(const char *text, const char *fault)
+{
+    char start[QUOTED_MAX + 1];
+    plain_into(start, sizeof start, bytes_of_string(text));
+    plain_tame(start);
+    return COMMAND_USAGE("'%s%s' %s", start, strlen(text) > QUOTED_MAX ? "..." : "", fault);
+}
+
+static int send_number(const char *request, const char *name, const char *text)
+{
+    int64_t number;
+    uint64_t ttl_ms = 0;
+    if (!totals_parse(bytes_of_string(text), &number)) {
+        return refuse_argument(text, "is not a whole number of 64 bits, such as 7 or -3; give fractions in a smaller unit");
+    }
+    if (ttl != nullptr && !value_span("ttl", ttl, &ttl_ms)) {
+        return EXIT_USAGE;
+    }
+    return change_total(request, FIELDS(field_str("Name", name), field_int("Value", number), field_uint("TTL", ttl_ms)));
+}
+
+/* Fractions and numbers beyond 64 bits were meant as amounts too. */
+static bool is_number(const char *text)
+{
+    char *end;
+    (void)strtod(text, &end);
+    return end != text && end[strspn(end, " \t\r\n")] == '\0' && strspn(text, "+-.0123456789 \t\r\n") == strlen(text);
+}
+
 /* ---- the commands ---- */
 
 static int add_to_counter(int count, char **arguments)
 {
-    return change_total("counter-add", arguments[0], count > 1 ? arguments[1] : "1");
+    if (count == 1 && is_number(arguments[0])) { /* as in: counter add $UNSET 5 */
+        return refuse_argument(arguments[0], "is a number, so the counter's name seems to be missing; if it is the name, add an amount");
+    }
+    return send_number("counter-add", arguments[0], count > 1 ? arguments[1] : "1");
 }
 
 static int set_gauge(int, char **arguments)
 {
-    return change_total("gauge-set", arguments[0], arguments[1]);
+    return send_number("gauge-set", arguments[0], arguments[1]);
+}
+
+static int delete_gauge(char *name)
+{
+    return change_total("gauge-delete", FIELDS(field_str("Name", name)));
 }
 
 static int get_counter(char *name)
@@ -126,7 +155,7 @@ static int get_gauge(char *name)
 }
 
 static const struct flag add_flags[] = {
-    {"ttl", FLAG_TEXT, &ttl, "DURATION", "this agent's share expires so long after its last change: 30s, 5m, 1h30m"},
+    {"ttl", FLAG_TEXT, &ttl, "DURATION", "this agent's share expires so long after its last add or set: 30s, 5m, 1h30m"},
     COMMAND_FORMAT_FLAG("text is the total, json adds the number of shares, the least and the most (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = nullptr},
@@ -136,7 +165,8 @@ static const struct command counter_add = {
     .name = "counter add",
     .summary = "add to a counter",
     .usage = "counter add [flags] NAME [AMOUNT]",
-    .text = "  Adds AMOUNT, or 1, and prints the new total. The other members see it within about a second.\n\n"
+    .text = "  Adds AMOUNT, or 1, and prints the new total. The other members see it within about a second.\n"
+            "  Without --ttl, the share keeps its time to live. A NAME that is a number needs an AMOUNT.\n\n"
             "    hearsay counter add --ttl 24h backups\n",
     .flags = add_flags,
     .least = 1,
@@ -159,9 +189,10 @@ static const struct command gauge_set = {
     .name = "gauge set",
     .summary = "set this agent's value of a gauge",
     .usage = "gauge set [flags] NAME VALUE",
-    .text = "  Sets this agent's value, and prints the new total. The value counts until the agent ends.\n\n"
-            "    hearsay gauge set connections 42\n",
-    .flags = add_flags + 1,
+    .text = "  Sets this agent's value, and prints the new total. It replaces what any client of this agent has set.\n"
+            "  Without --ttl, the value counts until it is deleted or the agent ends.\n\n"
+            "    hearsay gauge set --ttl 30s connections 42\n",
+    .flags = add_flags,
     .least = 2,
     .most = 2,
     .flags_anywhere = true,
@@ -178,8 +209,18 @@ static const struct command gauge_get = {
     .run_one = get_gauge,
 };
 
+static const struct command gauge_delete = {
+    .name = "gauge delete",
+    .summary = "remove this agent's value of a gauge",
+    .usage = "gauge delete [flags] NAME",
+    .text = "  Removes this agent's value, if it has one, and prints the new total. The other members keep theirs.\n\n"
+            "    hearsay gauge delete connections\n",
+    .flags = add_flags + 1,
+    .run_one = delete_gauge,
+};
+
 const struct command *const counter_commands[] = {&counter_add, &counter_get, nullptr};
-const struct command *const gauge_commands[] = {&gauge_get, &gauge_set, nullptr};
+const struct command *const gauge_commands[] = {&gauge_delete, &gauge_get, &gauge_set, nullptr};
 
 static int run_counter(int argc, char **argv)
 {
@@ -194,4 +235,5 @@ static int run_gauge(int argc, char **argv)
 }
 
 const struct command command_counter = {.name = "counter", .summary = "count together with all members: add, get", .main = run_counter};
-const struct command command_gauge = {.name = "gauge", .summary = "sum up a value of all living members: set, get", .main = run_gauge};
+const struct command command_gauge = {
+    .name = "gauge", .summary = "sum up a value of all living members: set, get, delete", .main = run_gauge};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * hearsay counter add and get, and hearsay gauge set and get.
+ * hearsay counter add and get, and hearsay gauge set, get and delete.
  */
 #ifndef HEARSAY_CLI_TOTALS_H
 #define HEARSAY_CLI_TOTALS_H
