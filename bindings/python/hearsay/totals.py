@@ -3,8 +3,10 @@
 
 from __future__ import annotations
 
+import ctypes
 import functools
 import logging
+import reprlib
 import struct
 import time
 from typing import TYPE_CHECKING, NamedTuple, Optional
@@ -23,6 +25,8 @@ _FIGURES = struct.Struct("7q")  # the reply to the call "total"
 _ERR_NAME, _ERR_LEFT, _ERR_RANGE = 3, 10, 28
 _ERRORS: dict[int, type[Error]] = {_ERR_NAME: WrongValue, _ERR_LEFT: Closed, _ERR_RANGE: Overflow}
 _STATES = list(Completeness)  # calling an enum is slow
+_BRIEF = reprlib.Repr()  # for names in errors
+_BRIEF.maxstring = 60
 
 
 class Total(NamedTuple):
@@ -54,18 +58,22 @@ class _Shared:
         self._node, self.name, self._name = node, name, encode_text("name", name)
 
     def _error(self, err: int) -> Error:
-        return _ERRORS.get(err, Error)(f"{self.name!r}: {library.hearsay_totals_error(err).decode()}")
+        return _ERRORS.get(err, Error)(f"{_BRIEF.repr(self.name)}: {library.hearsay_totals_error(err).decode()}")
 
-    def _change(self, what: str, number: int, ttl_ms: int) -> None:
+    def _handle(self) -> ctypes.c_void_p:
+        channel = self._node._channel
+        if (handle := channel._handle) is None:
+            raise Closed(FORKED) if channel.is_forked else Closed()
+        return handle
+
+    def _change(self, what: str, number: int, ttl: Optional[float]) -> None:
         if type(number) is not int:
             number = as_int(what, number)
         if not -(2**63) <= number < 2**63:
             raise self._error(_ERR_RANGE)
 
-        channel = self._node._channel
-        if (handle := channel._handle) is None:
-            raise Closed(FORKED) if channel.is_forked else Closed()
-        if err := library.hearsay_thread_count(handle, self._is_gauge, self._name, number, ttl_ms):
+        ttl_ms = 0 if ttl is None else as_ticks("ttl", ttl, 1000)
+        if err := library.hearsay_thread_count(self._handle(), self._is_gauge, self._name, number, ttl_ms):
             raise self._error(err)
 
     def read(self) -> Total:
@@ -101,8 +109,8 @@ class Counter(_Shared):
     _is_gauge = False
 
     def add(self, amount: Optional[int] = 1, *, ttl: Optional[float] = None) -> None:
-        """Never waits. With a ttl, this process's share expires so many seconds after its last change."""
-        self._change("amount", 1 if amount is None else amount, 0 if ttl is None else as_ticks("ttl", ttl, 1000))
+        """Never waits. With a ttl, this process's share expires so many seconds after its last change. Without one, it keeps its ttl."""
+        self._change("amount", 1 if amount is None else amount, ttl)
 
 
 class Gauge(_Shared):
@@ -110,9 +118,14 @@ class Gauge(_Shared):
 
     _is_gauge = True
 
-    def set(self, value: int) -> None:
-        """Never waits."""
-        self._change("value", value, 0)
+    def set(self, value: int, *, ttl: Optional[float] = None) -> None:
+        """Never waits. With a ttl, the value expires after so many seconds, unless it is set again."""
+        self._change("value", value, ttl)
+
+    def delete(self) -> None:
+        """Removes this member's value, if it has one. Never waits."""
+        if err := library.hearsay_thread_delete_gauge(self._handle(), self._name):
+            raise self._error(err)
 
     @property
     def mean(self) -> float:

@@ -72,6 +72,34 @@ class Totals(unittest.TestCase):
         b.close()
         until(lambda: a.gauge("load").read().total == 1)
 
+    def test_a_gauge_can_be_deleted_and_can_expire(self) -> None:
+        a = self.start("a", store_interval_ms=10)
+        load = a.gauge("load")
+        load.set(4)
+        until(lambda: len(a.store) == 1)
+        load.delete()
+        load.delete()
+        self.assertEqual(load.read().shares, 0)
+        until(lambda: len(a.store) == 0)
+
+        load.set(4, ttl=0.05)
+        until(lambda: load.read().shares == 0)
+        for job in range(2000):
+            a.gauge(f"job-{job}").set(1)
+            a.gauge(f"job-{job}").delete()
+        until(lambda: len(a.store) == 0)
+
+        a.close()
+        self.assertRaises(hearsay.Closed, load.delete)
+
+    def test_a_delete_drops_the_counts_that_are_not_written_yet(self) -> None:
+        a = self.start("a")
+        a.counter("hits").add()
+        until(lambda: len(a.store) == 1)
+        a.counter("hits").add(4)
+        a.store.clear()
+        self.assertEqual(a.counter("hits").read().shares, 0)
+
     def test_a_counter_begins_anew_after_its_expiry_or_a_delete(self) -> None:
         a = self.start("a", store_interval_ms=10)
         a.counter("window").add(5, ttl=0.05)
@@ -88,6 +116,8 @@ class Totals(unittest.TestCase):
         hits.add(2**63 - 1)
         self.assertRaisesRegex(ValueError, "'a/b'.*no slash", a.counter("a/b").add)
         self.assertRaisesRegex(ValueError, "200 bytes", a.gauge("").read)
+        self.assertRaisesRegex(ValueError, "^'x[x.]{,60}': .*200 bytes", a.gauge("x" * 100000).delete)
+        self.assertRaisesRegex(ValueError, "ttl", a.gauge("load").set, 1, ttl=0)
         self.assertRaisesRegex(ValueError, "NUL", a.counter, "a\0b")
         self.assertRaisesRegex(ValueError, "ttl", hits.add, ttl=0)
         self.assertRaisesRegex(TypeError, "value must be an int", a.gauge("load").set, 0.5)
