@@ -35,11 +35,15 @@ def listens(port):
         return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
-def the_commands_print_what_the_page_shows(stage):
+def start_agent(stage):
     need("curl")
     own_host.enter(needs_root=False)
     stage.spawn("agent", ["sh", "-c", "exec " + blocks("counting.md", "sh")[0].strip("&\n")])
     within("the agent is ready", lambda: call(["hearsay", "status", "--ready"]).returncode == 0)
+
+
+def the_commands_print_what_the_page_shows(stage):
+    start_agent(stage)
     for console in blocks("counting.md", "console")[:2]:
         follow(stage, console)
 
@@ -57,6 +61,14 @@ def the_rate_limiter_limits_both_copies(stage):
     follow(stage, blocks("counting.md", "console")[2])
 
 
+def the_limiter_over_http_admits_up_to_the_limit(stage):
+    need("jq")
+    start_agent(stage)
+    limiter = "date() { echo 1800000005; }\n" + blocks("counting.md", "sh")[2]  # so the window cannot end meanwhile
+    assert call(["hearsay", "counter", "add", "requests-180000000", "99"]).returncode == 0
+    assert [call(["sh", "-c", limiter]).stdout for _ in range(2)] == ["admitted\n", "refused\n"]
+
+
 def the_c_function_admits_up_to_the_limit(stage):
     library = Path(os.environ["HEARSAY_LIBRARY"]).resolve().parent
     (stage.work / "main.c").write_text(blocks("counting.md", "c")[0] + """
@@ -69,12 +81,16 @@ def the_c_function_admits_up_to_the_limit(stage):
             int admitted = admit(node, "a/b");
             for (int i = 0; i < 150; i++)
                 admitted += admit(node, "window");
-            printf("%d", admitted);
+
+            options.node.name = "restarted";
+            node = hearsay_uv_start(uv_default_loop(), &options, NULL, 0);
+            hearsay_uv_join(node, (const char *[]){"127.0.0.1:1"}, 1, true, NULL, NULL);
+            printf("%d %d", admitted, admit(node, "window"));
         }""")
     subprocess.run(["cc", "-std=c11", "-Wall", "-Werror", "main.c", f"-I{ROOT}/include", f"-L{library}", f"-Wl,-rpath,{library}", "-lhearsay",
                     "-luv"], cwd=stage.work, check=True)
     done = call([stage.work / "a.out"])
-    assert done.stdout == "100" and "a/b: the name" in done.stderr, done
+    assert done.stdout == "100 0" and "a/b: the name" in done.stderr, done
 
 
 def the_test_of_faults_passes_without_root(stage):
@@ -94,4 +110,4 @@ def the_test_of_faults_passes_without_root(stage):
 
 
 play_side_by_side([the_commands_print_what_the_page_shows, the_rate_limiter_limits_both_copies, the_c_function_admits_up_to_the_limit,
-                   the_test_of_faults_passes_without_root])
+                   the_limiter_over_http_admits_up_to_the_limit, the_test_of_faults_passes_without_root])
