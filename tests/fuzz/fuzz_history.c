@@ -121,6 +121,8 @@ static enum repair_kind put_position(struct writer *w, uint8_t history, uint64_t
         reminder.id = (uint32_t)some_number();
         reminder.lacks_answer = one_in(2);
         repair_message_put_reminder(w, &reminder);
+    } else if (one_in(2)) {
+        writer_u64(w, some_number());
     }
     return REPAIR_POSITIONS;
 }

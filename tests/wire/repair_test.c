@@ -133,6 +133,21 @@ static void a_reminder_follows_a_position_and_is_too_short_to_be_taken_for_one(v
     assert_true(reminder.ltime == 0x102 && reminder.id == 0x304 && reminder.lacks_answer && !reminder.lacks_ack);
 }
 
+static void a_clock_follows_a_position_and_is_taken_for_nothing_else(void **)
+{
+    uint8_t body[REPAIR_POSITION_BYTES + REPAIR_CLOCK_BYTES];
+    struct writer w = writer_of(body, sizeof body);
+    repair_message_put_position(&w, &(struct repair_position){1, 7, 2, 0, bytes_of_string("n1")});
+    writer_u64(&w, 0x0101010101010101);
+
+    struct repair_position position;
+    struct reader r = reader_of(writer_bytes(&w));
+    assert_true(repair_message_next_position(&r, &position));
+    assert_int_equal(reader_left(&r), REPAIR_CLOCK_BYTES);
+    assert_false(repair_message_take_reminder(&r, &(struct repair_reminder){}));
+    assert_false(repair_message_next_position(&r, &position));
+}
+
 static void every_kind_is_read_and_written_as_released(void **)
 {
     struct buffer scratch[2] = {{.memory = &memory_system}, {.memory = &memory_system}};
@@ -163,6 +178,7 @@ static void every_kind_is_read_and_written_as_released(void **)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(every_kind_is_read_and_written_as_released),
+                                       cmocka_unit_test(a_clock_follows_a_position_and_is_taken_for_nothing_else),
                                        cmocka_unit_test(a_reminder_follows_a_position_and_is_too_short_to_be_taken_for_one)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
