@@ -33,7 +33,7 @@ def is_ready(agent: Agent) -> bool:
 
 
 def waits_for(agent: Agent, seed: str) -> bool:
-    return any("never answered" in line and seed in line for line in agent.call("status").stdout.splitlines())
+    return any("store-waiting" in line and seed in line for line in agent.log.read_text().splitlines())
 
 
 def the_first_host_waits_for_a_name_that_does_not_exist(stage: Stage) -> None:
