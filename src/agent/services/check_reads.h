@@ -3,6 +3,8 @@
  * With HTTP/2 or TLS, libcurl reads for as long as data arrives, and calls nobody meanwhile. A service that never stops sending would stop
  * the loop. The program therefore has its own recv, which ends such a call.
  *
+ * Debian 12's libcurl 7.88 stalls in this way, and Debian 13's libcurl 8.14 does not. So this recv can go with the support for Debian 12.
+ *
  * A local socket between libcurl and the network cannot do this job. libcurl 7.88 refuses one of socketpair(), and does not keep a
  * connection to an abstract address.
  */
