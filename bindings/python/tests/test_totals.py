@@ -52,6 +52,14 @@ class Totals(unittest.TestCase):
                     b.counter("hits").add()
                 until(lambda: a.counter("hits").read().total == 2)
 
+    def test_a_short_job_hands_over_its_count_whether_its_seed_is_an_address_or_a_name(self) -> None:
+        a = self.start("a")
+        port = a.address.rpartition(":")[2]
+        for job, host in enumerate(["127.0.0.1", "localhost"] * 2):
+            with self.start(f"job-{job}", seeds=f"{host}:{port}") as node:
+                node.counter("jobs").add()
+        until(lambda: a.counter("jobs").read().total == 4)
+
     def test_a_change_does_not_wait_for_the_node_and_is_seen_at_once(self) -> None:
         a = self.start("a")
         with ThreadPoolExecutor(1) as pool:
