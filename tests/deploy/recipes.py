@@ -9,11 +9,11 @@ import os
 import signal
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, suppress
 from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from shop import ROOT, install_script
+from shop import GUIDE, ROOT, install_script
 from stage import NET, PATIENCE_S, Agent, call, need, play_side_by_side, soon, within
 
 
@@ -62,6 +62,25 @@ def the_list_for_nginx_is_always_valid(stage):
         done = call(words, input=state, cwd=stage.work)
         assert done.returncode == 0 and "successful" in done.stderr and (stage.work / "list").read_text().count("server") == servers, done
         assert call(words, input=state, cwd=stage.work).stderr == "", "it reloads without a change"
+
+
+def the_handler_line_for_nginx_writes_the_list_and_asks_for_a_reload(stage):
+    need("jq")
+    work = stage.work
+    install_script("ask-systemd", work / "bin", {"/run/hearsay": work})
+    [line] = [line for line in GUIDE.splitlines() if "write-upstreams" in line]
+    (work / "lb.json").write_text(line.replace("/srv/lb", str(work)))
+    agent = Agent(stage, "n1", 1, "--config-file", f"{work}/lb.json").start(PATH=f"{work}/bin:{ROOT}/examples/nginx:{os.environ['PATH']}")
+    agent.register({"name": "shop", "port": 8000})
+
+    def is_loaded():
+        job, loaded = work / "try-reload-or-restart-nginx", work / "upstreams.conf.loaded"
+        if job.exists():
+            job.rename(f"{job}.done")
+        with suppress(FileNotFoundError):
+            return f"server {agent.ip}:8000" in loaded.read_text()
+
+    within("nginx has been told of the server", is_loaded)
 
 
 class Hello(BaseHTTPRequestHandler):
@@ -117,4 +136,5 @@ def a_reload_of_haproxy_loses_no_request(stage):
 
 os.environ["PATH"] += ":/usr/sbin"
 play_side_by_side([ask_systemd_gives_up_and_names_the_unit, render_blocked_uses_only_a_valid_file_and_reloads_only_for_a_change,
-                   the_list_for_nginx_is_always_valid, a_reload_of_haproxy_loses_no_request])
+                   the_list_for_nginx_is_always_valid, the_handler_line_for_nginx_writes_the_list_and_asks_for_a_reload,
+                   a_reload_of_haproxy_loses_no_request])
