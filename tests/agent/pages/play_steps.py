@@ -16,7 +16,7 @@ from play_client import Server
 from play_page import Page, node
 from stage import freeze, need, play, thaw, within
 
-PHONE = (360, 740)
+PHONE, SIDEWAYS = (360, 740), (750, 342)
 
 
 def open_page(stage, url, scene, size=(1280, 760)):
@@ -55,8 +55,12 @@ def letters(page, canvas):
     return sorted(words for words, *_ in drawn(page, canvas, "text") if re.fullmatch("[A-Z]", str(words)))
 
 
+def edges(page, selector):
+    return page.each(selector, "e.getBoundingClientRect()).map((box) => [box.top, box.bottom]")
+
+
 def is_in_view(page, selector):
-    top, bottom = page.each(selector, "e.getBoundingClientRect()).map((box) => [box.top, box.bottom]")[0]
+    top, bottom = edges(page, selector)[0]
     return page.each("#summary", "e.getBoundingClientRect().bottom")[0] <= top + 1 and bottom - 1 <= page.each("footer", "e.getBoundingClientRect().top")[0]
 
 
@@ -68,7 +72,7 @@ def both_keys_go_through_the_tree(stage, url):
     page.shows("#summary", "The network heals, and the stores differ in 2 keys")
     for _ in range(5):
         page.click("#rewind")
-        assert "moved 2 of 1,001 keys" in page.step_to("All 12 nodes had the keys")
+        assert "moved 2 of 1,002 keys" in page.step_to("All 12 nodes had the keys")
         assert letters(page, "tree") == ["A"] * 4 + ["B"] * 4, "each key is at both nodes, below a leaf, and on an arrow"
         assert all(int(re.search(r"(\d+) by tree", line)[1]) >= 6 for line in page.each("#keys li", "e.textContent"))
         page.click("#again")
@@ -78,6 +82,8 @@ def both_keys_go_through_the_tree(stage, url):
     for key, receiver, t in arrivals:
         page.look(f"player.seek({t})")
         labels = [words for words, *_ in drawn(page, "sides", "pill")]
+        boxes = [(x, y, width) for (x, y), width, height, *_ in drawn(page, "sides", "box") if height == 20 < width]
+        assert all(abs(a[0] - b[0]) >= (a[2] + b[2]) / 2 or abs(a[1] - b[1]) >= 20 for a, b in itertools.combinations(boxes, 2)), labels
         assert receiver == (1, 8)[key] or any(re.fullmatch(f".*{'AB'[key]}.* by (gossip|tree)", words) for words in labels), (key, receiver, labels)
 
 
@@ -268,6 +274,28 @@ def a_phone_shows_what_a_tap_changes(stage, url):
     assert is_in_view(page, "#tree") and page.js("document.documentElement.scrollWidth") <= PHONE[0]
 
 
+def small_phones_have_room(stage, url):
+    page = open_page(stage, url, "failure", SIDEWAYS)
+    for size in (SIDEWAYS, (844, 390), (568, 320)):
+        page.resize(*size)
+        for scene in ("why", "rumour", "split", "failure"):
+            page.click(f"[data-scene={scene}]")
+            page.shoot(f"play-sideways-{size[0]}-{scene}")
+            assert page.js("document.documentElement.scrollWidth") <= size[0], (size, scene)
+
+        page.step_to("the verdict is that")
+        page.shoot(f"play-sideways-{size[0]}-verdict")
+        footer = page.box("footer")
+        assert footer["height"] <= 50 and all(0 <= top and bottom <= footer["top"] for top, bottom in edges(page, "#summary, #ring")), size
+        assert page.each("#summary", "e.scrollHeight <= e.clientHeight") == [True]
+        page.click("#rewind")
+
+    page.resize(320, 640)
+    page.shoot("play-narrow")
+    rows = set(map(tuple, edges(page, "header .row button")))
+    assert len(rows) == 1 and all(bottom - top >= 40 for top, bottom in rows), rows
+
+
 def keys_work_wherever_the_focus_is(stage, url):
     page = open_page(stage, url, "rumour")
     page.choose("#eager", "2")
@@ -301,7 +329,7 @@ def an_action_names_the_later_ones_that_it_drops(stage, url):
 
 STEPS = [both_keys_go_through_the_tree, a_hasty_healing_waits_for_the_tree_or_shows_the_gossip, the_example_ends_with_equal_roots_and_right_sums,
          six_keys_are_all_shown, the_text_agrees_with_the_tree_after_a_quick_split, again_works_after_the_longest_race,
-         tabs_history_and_reloads_keep_the_work, keys_reach_the_packets, a_phone_shows_what_a_tap_changes,
+         tabs_history_and_reloads_keep_the_work, keys_reach_the_packets, a_phone_shows_what_a_tap_changes, small_phones_have_room,
          keys_work_wherever_the_focus_is, an_action_names_the_later_ones_that_it_drops]
 
 
@@ -357,6 +385,46 @@ def no_choice_is_lost_while_the_simulator_works(stage):
     assert page.each("#fanout, #nodes, #loss", "e.value") == ["3", "16", "0.1"] and not page.text("#working")
 
 
+def no_press_is_lost_while_the_simulator_hangs(stage):
+    server = Server(stage)
+    page = open_page(stage, server.url, "rumour")
+    page.choose("#nodes", "Home")
+    freeze(server.process.pid)
+    page.each("#example", "e.click()")
+    choose_at_once(page, "fanout", 2)
+    page.each("[data-scene=failure], #clear", "e.click()")
+    choose_at_once(page, "loss", 0.05)
+    page.shows("#overdue", f"hearsay sim play --port {server.url.split(':')[2].strip('/')}")
+
+    thaw(server.process.pid)
+    page.settle()
+    page.counts("#overdue", 0)
+    assert page.look("[location.search, player.scenario.faults]") == ["?failure", []]
+    page.click("[data-scene=rumour]")
+    assert page.each("#fanout, #nodes, #loss", "e.value") == ["2", "64", "0.05"]
+
+
+def the_page_goes_on_when_the_simulator_is_back(stage):
+    server = Server(stage)
+    port = server.url.split(":")[2].strip("/")
+    page = open_page(stage, server.url, "failure")
+    server.stop()
+    page.click("[data-scene=split]")
+    page.shows("#notice.error", "does not answer")
+    assert page.js("location.search") == "?failure"
+
+    server = Server(stage, "--port", port)
+    page.click("#notice button")
+    assert page.js("location.search") == "?split" and page.each("#sides", "0")
+
+    server.stop()
+    page.click("[data-scene=why]")
+    page.shows("#notice.error", "does not answer", "Try again")
+    Server(stage, "--port", port)
+    page.shows("#summary", "all 1,000 nodes know")
+    assert page.text("#notice") == ""
+
+
 def the_advice_after_a_stop_keeps_the_runs(stage):
     server = Server(stage)
     page = open_page(stage, server.url, "failure")
@@ -374,4 +442,5 @@ def the_advice_after_a_stop_keeps_the_runs(stage):
 if __name__ == "__main__":
     need("chromium")
     play([*steps_at(lambda stage: Server(stage).url), a_reload_keeps_the_run_of_the_command_line,
-          no_choice_is_lost_while_the_simulator_works, the_advice_after_a_stop_keeps_the_runs])
+          no_choice_is_lost_while_the_simulator_works, no_press_is_lost_while_the_simulator_hangs,
+          the_page_goes_on_when_the_simulator_is_back, the_advice_after_a_stop_keeps_the_runs])

@@ -10,13 +10,21 @@ globalThis.fetch = (path, request) => direct(process.argv[2] + path, request);
 globalThis.matchMedia = () => ({matches: false});
 
 const load = (file) => import(`../../../src/cli/play/page/${file}.js`);
-const [{Player}, {failure}, {split}, {isOfTree}, {rangeOf}] = await Promise.all(['player', 'failure', 'split', 'arrivals', 'run'].map(load));
+const [{Player}, {failure}, {split}, {rumour}, {isOfTree}, {rangeOf}] = await Promise.all(['player', 'failure', 'split', 'rumour', 'arrivals', 'run'].map(load));
+
+async function playerOf(scene, changes) {
+  const player = new Player({draw() {}, tell: (text, {isError} = {}) => assert.ok(!isError, text)});
+  await player.open(scene, {warm: true, latency: 0.07, jitter: 0.02, duration: scene.begin + scene.span, ...scene.example, ...changes});
+  return player;
+}
+
+const settle = (player) => new Promise((resolve) => { player.later(resolve); });
+const textsOf = ({lines}) => lines.map((line) => line.text).join('\n');
 
 async function* stories(scene, faults, duration, runs = RUNS) {
   for (let seed = 1; seed <= runs; seed++) {
-    const player = new Player({draw() {}, tell() {}});
-    await player.open(scene, {warm: true, latency: 0.07, jitter: 0.02, ...scene.example, seed, duration, faults: [...scene.background, ...faults]});
-    yield {...player.story, seed, texts: player.story.lines.map((line) => line.text).join('\n')};
+    const {story} = await playerOf(scene, {seed, duration, faults: [...scene.background, ...faults]});
+    yield {...story, seed, texts: textsOf(story)};
   }
 }
 
@@ -41,6 +49,58 @@ test('only an isolated node believes in its verdicts', async () => {
       assert.match(texts, new RegExp(`Only n1 believes that n${of + 1} has failed`), `seed ${seed}`);
     }
   }
+});
+
+test('an isolated node has no verdict in the last seconds of a film either', async () => {
+  for await (const {run, seed} of stories(failure, isolation, 60)) {
+    const {t, of} = run.views.find((v) => v.node === 0 && v.view === 'failed');
+    const {story} = await playerOf(failure, {seed, faults: isolation, duration: Math.ceil(t)});
+    assert.match(textsOf(story), new RegExp(`Only n1 believes that n${of + 1} has failed`), `seed ${seed}`);
+    assert.doesNotMatch(textsOf(story), /verdict is that n[2-8]/, `seed ${seed}`);
+  }
+});
+
+test('a real failure has its verdict in the last second of a film', async () => {
+  for await (const {probes: [{verdict}], seed} of stories(failure, [switchOff(3)], 40)) {
+    const {story} = await playerOf(failure, {seed, faults: [switchOff(3)], duration: Math.ceil(verdict.t * 100) / 100});
+    assert.match(textsOf(story), /the verdict is that n4 has failed/, `seed ${seed}`);
+  }
+});
+
+test('a sentence stays when the film goes on, and after an action', async () => {
+  const cases = [[failure, isolation, {fault: 'switch_off', nodes: rangeOf(0)}], [split, [write(41, 1), write(42, 8)], {fault: 'partition', nodes: '1-6'}]];
+  for (const [scene, faults, fault] of cases) {
+    const whole = {faults: [...scene.background, ...faults]}, times = (await playerOf(scene, whole)).story.lines.map(({t}) => t);
+
+    for (const t of [...new Set(times.map((each) => Math.ceil(each * 10 + 0.1) / 10))].slice(1, 1 + RUNS)) {
+      const player = await playerOf(scene, {...whole, duration: t}), shown = player.story.lines;
+      const said = () => [...shown.map((line) => line.t), t - 0.01].map((at) => scene.summary(player.story, at)), before = said();
+      player.seek(t);
+      for (const goOn of [() => player.stepForward(), () => (player.seek(t), player.toggle(scene, fault))]) {
+        goOn();
+        await settle(player);
+        assert.ok(player.scenario.duration > t);
+        assert.deepEqual([player.story.lines.filter((line) => line.t <= t), said()], [shown, before], `until ${t}`);
+      }
+    }
+  }
+});
+
+test('presses that wait for the simulator all count, each in its scene', async () => {
+  const race = {...rumour, showSettings() {}}, player = await playerOf(race, {nodes: 16}); // its controls need a browser
+  player.restart((scenario) => ({...scenario, seed: 7}), race);
+  player.later(() => player.resume(failure));
+  player.restart((scenario) => ({...scenario, faults: []}));
+  player.restart((scenario) => ({...scenario, loss: 0.1}), race);
+  player.togglePause();
+  await settle(player);
+  assert.deepEqual([player.scene, player.scenario.faults, player.isPaused], [failure, [], true]);
+
+  player.later(() => player.resume(race));
+  player.toggle(failure, {fault: 'switch_off', nodes: rangeOf(2)});
+  await settle(player);
+  assert.deepEqual([player.scene, player.scenario.seed, player.scenario.loss, player.scenario.faults.length], [race, 7, 0.1, 1]);
+  assert.deepEqual(player.workOf(failure).scenario.faults.map((f) => f.nodes), [rangeOf(2)]);
 });
 
 test('a real failure has its verdict while another node is isolated', async () => {
@@ -89,4 +149,29 @@ test('a key that came by tree has its comparison, also on one side of a split', 
     oneSided += shown.some(({pair}) => (pair[0] < 6) === (pair[1] < 6));
   }
   assert.ok(oneSided > 0, 'no run had such a comparison');
+});
+
+test('after an early healing, each key that came by tree has a comparison, which counts the keys of both nodes', async () => {
+  const writes = [3, 8, 1, 9, 5, 10, 2, 7].map((node, i) => write(41.5 + 0.4 * i, node));
+  for await (const {keys, shown, seed} of stories(split, [wall(41, 46), ...writes], 58, 20 * RUNS)) {
+    for (const key of keys.filter(({by}) => by.some(isOfTree))) assert.ok(shown.some((c) => c.moved.includes(key)), `seed ${seed}`);
+    for (const {pair, from, keyCount} of shown) {
+      assert.equal(keyCount, 1000 + keys.filter(({since}) => Math.min(since[pair[0]], since[pair[1]]) <= from).length, `seed ${seed}`);
+    }
+    if (shown.some((c, i) => c.from < shown[i - 1]?.until)) return;
+  }
+  assert.fail('no run needed two comparisons at a time');
+});
+
+test('the race does not credit gossip with what anti-entropy has done', async () => {
+  for (let seed = 1; seed <= 20 * RUNS; seed++) {
+    const {story} = await playerOf(rumour, {seed, nodes: 16, loss: 0.1, duration: 40});
+    for (const {mode, heard, doneAt} of story.races) {
+      const count = heard.filter(({by}) => by && isOfTree(by)).length, line = story.lines.find(({t, text}) => t === doneAt && text.startsWith(`With ${mode},`));
+      assert.equal(/\((\d+) by anti-entropy/.exec(line.text)?.[1] ?? '0', `${count}`, `seed ${seed}`);
+      if (count > 0) assert.match(rumour.summary(story, 40), new RegExp(`Anti-entropy.* ${count} nodes? with ${mode}`));
+    }
+    if (story.races.some(({heard}) => heard.some(({by}) => by && isOfTree(by)))) return;
+  }
+  assert.fail('anti-entropy reached no node first');
 });

@@ -25,7 +25,12 @@ export function findKeys(run) {
   return [...keys.values()].map((key) => ({...key, everywhereAt: Math.max(...key.since)}));
 }
 
-function describe(packets, keys, run) {
+const countHeld = (keys, nodes, t) => keys.filter(({since}) => nodes.some((node) => since[node] <= t)).length;
+
+// The keys with which all nodes began. A root counts them, and those of the node's new keys that have entered its tree.
+const countOldKeys = (run, keys) => Math.max(0, ...run.roots.map(({node, t, count}) => count - countHeld(keys, [node], t)));
+
+function describe(packets, keys, oldKeys) {
   const [{node, to, t: from}] = packets, pair = [node, to].sort((a, b) => a - b);
   const arrived = packets.filter((p) => !p.isLost), moved = [...new Set(arrived.flatMap((p) => keysIn(p, keys)))];
   const differs = ({since}) => (since[node] <= from) !== (since[to] <= from);
@@ -34,18 +39,18 @@ function describe(packets, keys, run) {
     until: Math.max(from, ...arrived.map((p) => p.arrives)),
     bytes: packets.reduce((sum, p) => sum + p.bytes, 0),
     leftOut: keys.filter((key) => differs(key) && !moved.includes(key)),
-    keyCount: run.root(node, from)?.count ?? run.root(to, from)?.count,
+    keyCount: oldKeys + countHeld(keys, pair, from),
   };
 }
 
 // The comparisons that have moved a new key, in the order of their beginning. The packets of one comparison share a salt.
 export function findComparisons(run, keys) {
-  const bySalt = new Map();
+  const bySalt = new Map(), oldKeys = countOldKeys(run, keys);
   for (const packet of run.packets.filter(isOfTree)) {
     if (!bySalt.has(saltOf(packet))) bySalt.set(saltOf(packet), []);
     bySalt.get(saltOf(packet)).push(packet);
   }
-  return [...bySalt.values()].map((packets) => describe(packets, keys, run)).filter(({moved}) => moved.length > 0);
+  return [...bySalt.values()].map((packets) => describe(packets, keys, oldKeys)).filter(({moved}) => moved.length > 0);
 }
 
 // Enough of these comparisons to show each key once, one after the other. Of those that run at the same time, it takes the one with most keys.

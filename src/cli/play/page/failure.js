@@ -7,6 +7,7 @@ import {endOf, nodeOf, rangeOf, underWay} from './run.js';
 import {name, seconds} from './words.js';
 
 const NODES = 8, BEGIN = 5, FREEZE_FOR = 4;
+const RING_HALF_WIDTH = 200; // a lower ring becomes an oval, so that the opinions do not cover the nodes
 const VIEWS = {alive: {colour: 'good', sign: '✓'}, suspect: {colour: 'warn', sign: '?'}, failed: {colour: 'bad', sign: '✕'}};
 const UNKNOWN = {colour: 'dim', sign: '–'}; // a restarted node has not heard of the member yet
 const CARDS = ['Ping', 'Indirect ping', 'Suspicion', 'Refutation or verdict'];
@@ -41,12 +42,14 @@ function linesOfReturns(run, probes) {
   });
 }
 
-// The probe that the cards show: the user's choice while it lasts, or else the one with the latest step.
-function probeAt({probes}, now) {
-  const begun = probes.filter((probe) => probe.at <= now), chosen = begun.find((probe) => probe.at === chosenAt);
-  if (chosen && now <= chosen.closedAt + 1) return chosen;
+// The user's choice, while it lasts.
+const chosenProbeAt = ({probes}, now) => probes.find((probe) => probe.at === chosenAt && probe.at <= now && now <= probe.closedAt + 1);
+
+// The probe that the cards show: the chosen one, or else the one with the latest step.
+function probeAt(story, now) {
+  const begun = story.probes.filter((probe) => probe.at <= now);
   const latest = (probe) => Math.max(...probe.steps.map((s) => s.from).filter((t) => t <= now));
-  return begun.sort((a, b) => latest(a) - latest(b)).at(-1);
+  return chosenProbeAt(story, now) ?? begun.sort((a, b) => latest(a) - latest(b)).at(-1);
 }
 
 const lostAt = (run, p) => stateOf(run, p.to, p.t) === 'off' ? 0.93 : 0.45;
@@ -79,7 +82,8 @@ function drawCircle(pen, run, who, t, {centre, radius, r, wider = 0}, drawPacket
 
 function drawRing({run, shown}, probe, now) {
   const pen = Pen.begin('ring'), half = Math.min(pen.width, pen.height) / 2, r = clamp(half / 10, 20, 28), labels = [];
-  const circle = {centre: [pen.width / 2, pen.height / 2], radius: half - r - 30, r};
+  const radius = half - r - 30, wider = clamp(Math.min(RING_HALF_WIDTH, pen.width / 2) - half, 0, radius);
+  const circle = {centre: [pen.width / 2, pen.height / 2], radius, wider, r};
 
   const at = drawCircle(pen, run, probe?.who, now, circle, (places) => {
     const fly = (p, colour, width) => pen.flight(p, places, now, r + 3, colour, width, {lostAt: lostAt(run, p)});
@@ -89,7 +93,7 @@ function drawRing({run, shown}, probe, now) {
       if (p.isLost || now < p.arrives + 0.02) labels.push([p.label, place, p.colour]);
     }
   });
-  for (const label of labels) pen.pill(...label);
+  pen.pills(labels);
 
   placeButtons($('ring-nodes'), at, r, (node) => `${name(node)}, ${stateOf(run, node, now) ?? 'running'}`);
   [...$('ring-nodes').children].forEach((button, node) => put(button, 'ariaPressed', node === linkEnd ? 'true' : null));
@@ -183,10 +187,9 @@ export const failure = {
   },
 
   summary(story, now) {
-    const step = probeAt(story, now)?.steps.findLast((s) => s.from <= now);
-    const other = story.others.filter((line) => line.t <= now).sort((a, b) => a.t - b.t).at(-1);
-    if (other && !(step?.from >= other.t)) return other.text;
-    return step?.text ?? 'Each node pings one other node every second, and all of them answer.';
+    const step = chosenProbeAt(story, now)?.steps.findLast((s) => s.from <= now);
+    if (step && !story.others.some((line) => step.from < line.t && line.t <= now)) return step.text;
+    return story.lines.findLast((line) => line.t <= now)?.text ?? 'Each node pings one other node every second, and all of them answer.';
   },
 
   draw(story, now) {
@@ -214,19 +217,19 @@ export const failure = {
       if (node === undefined) return;
 
       if (tool() === 'cut') {
-        if (linkEnd !== undefined && linkEnd !== node) player.toggle(cut(linkEnd, node));
+        if (linkEnd !== undefined && linkEnd !== node) player.toggle(failure, cut(linkEnd, node));
         setLinkEnd(linkEnd === undefined ? node : undefined);
         return;
       }
       const fault = harmOf(player.story.run, node, player.now)?.fault ?? tool();
-      player.toggle({fault, nodes: rangeOf(node), ...(fault === 'freeze' && {for: FREEZE_FOR})});
+      player.toggle(failure, {fault, nodes: rangeOf(node), ...(fault === 'freeze' && {for: FREEZE_FOR})});
     };
 
     let pressed;
     document.addEventListener('pointerdown', (event) => { pressed = nodeUnder(event.target); });
     document.addEventListener('pointerup', (event) => {
       const released = nodeUnder(document.elementFromPoint(event.clientX, event.clientY));
-      if (pressed !== undefined && released !== undefined && released !== pressed) player.toggle(cut(pressed, released));
+      if (pressed !== undefined && released !== undefined && released !== pressed) player.toggle(failure, cut(pressed, released));
     });
 
     document.addEventListener('keydown', ({key}) => key === 'Escape' && linkEnd !== undefined && setLinkEnd(undefined));

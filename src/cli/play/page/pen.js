@@ -115,11 +115,30 @@ export class Pen {
     for (const side of [r, -r]) this.line([[x - r, y - side], [x + r, y + side]], colour, width);
   }
 
-  pill(words, point, colour, size = 12) {
+  #placeOfPill(words, [x, y], size = 12) {
     this.g.font = `600 ${size}px system-ui, sans-serif`;
-    const width = this.g.measureText(words).width + size, x = clamp(point[0], width / 2 + 2, this.width - width / 2 - 2);
-    this.box([x, point[1]], width, size + 8, colour, 'paper', 10);
-    this.text(words, [x, point[1] + 0.5], {size, weight: 600, colour: colour === 'warn' ? 'on-warn' : 'paper'});
+    const width = this.g.measureText(words).width + size;
+    return {x: clamp(x, width / 2 + 2, this.width - width / 2 - 2), y, width, height: size + 8};
+  }
+
+  pill(words, point, colour, size = 12) {
+    const {x, y, width, height} = this.#placeOfPill(words, point, size);
+    this.box([x, y], width, height, colour, 'paper', 10);
+    this.text(words, [x, y + 0.5], {size, weight: 600, colour: colour === 'warn' ? 'on-warn' : 'paper'});
+  }
+
+  // Each label is [words, point, colour]. One that would cover another moves to the nearest free row, unless both say the same.
+  pills(labels) {
+    const taken = [], covers = (a, b) => Math.abs(a.x - b.x) < (a.width + b.width) / 2 && Math.abs(a.y - b.y) < a.height;
+    for (const [words, point, colour] of labels) {
+      const wanted = this.#placeOfPill(words, point);
+      if (taken.some((other) => other.words === words && covers(wanted, other))) continue;
+
+      const place = {...wanted, words};
+      for (let k = 1; taken.some((other) => covers(place, other)); k++) place.y = wanted.y + (-1) ** k * Math.ceil(k / 2) * (wanted.height + 1);
+      taken.push(place);
+      this.pill(words, [place.x, place.y], colour);
+    }
   }
 
   // state is undefined, 'off' or 'frozen'.

@@ -2,6 +2,7 @@
 //
 // Holds the scenario, its runs and the time. The picture is a function of the runs and the time, so pausing and rewinding only set the
 // time. An action edits the scenario, and the simulator films it again. A refused action changes nothing.
+// The controls of a scene stay in view until the next scene is ready, so their actions name the scene that they belong to.
 //
 // A scene with a film has:
 //   begin, span, longest   when it begins, how much is filmed at once, and when it ends at the latest
@@ -54,7 +55,7 @@ export class Player {
   later(job) {
     this.jobs++;
     this.draw();
-    this.#queue = this.#queue.then(job).catch((error) => this.fail(error)).finally(() => {
+    this.#queue = this.#queue.then(job).catch((error) => this.fail(error, () => this.later(job))).finally(() => {
       if (--this.jobs === 0 && this.#hasNewSettings) {
         this.#hasNewSettings = false;
         if (this.story) this.scene.showSettings(this.scenario);
@@ -63,20 +64,44 @@ export class Player {
     });
   }
 
-  fail(error) {
+  // A run that is still being made would undo the action, so it waits for its turn.
+  whenFree(action) {
+    if (this.jobs === 0) action();
+    else this.later(() => this.story && action());
+  }
+
+  fail(error, retry) {
     this.isPaused = true;
     this.#hasNewSettings = true;
-    this.view.tell(error.message, {isError: true});
+    this.view.tell(error.message, {isError: true, offer: error.isSilence && {words: 'Try again', run: retry}});
     if (error.name !== 'Error') reportError(error); // no refusal, but a fault of this page
   }
 
-  async #film(scene, scenario, from, earlier = []) {
-    const runs = await Promise.all(scene.variants(scenario).map((variant, i) => Run.film(variant.scenario, from, earlier[i])));
+  // A run that continues an earlier one keeps its records and its sentences before `from`.
+  async #film(scene, scenario, from = scene.begin, earlier = {}) {
+    const runs = await Promise.all(scene.variants(scenario).map((variant, i) => Run.film(variant.scenario, from, earlier.runs?.[i])));
     const story = scene.read(runs), isFilmed = (t) => t >= scene.begin && t <= scenario.duration;
-    story.lines = story.lines.filter((line) => isFilmed(line.t)).sort((a, b) => a.t - b.t);
+    const told = earlier.story?.lines.filter(({t}) => t < from) ?? [];
+    story.lines = [...told, ...story.lines.filter(({t}) => t >= from && isFilmed(t))].sort((a, b) => a.t - b.t);
     story.moments = story.moments.filter(isFilmed).sort((a, b) => a - b).map((t) => ({t}));
+    return {scenario, runs, story};
+  }
+
+  // With reduced motion, a scene opens with its result and stands still.
+  async #filmAnew(scene, scenario) {
+    const work = await this.#film(scene, scenario), isPaused = reducedMotion.matches;
+    return {...work, isPaused, now: isPaused ? work.story.moments.at(-1)?.t ?? scene.begin : scene.begin};
+  }
+
+  #workIn(scene) {
+    return scene === this.scene ? this : this.#kept.get(scene);
+  }
+
+  #show(scene, work) {
     this.#keep();
-    Object.assign(this, {scene, scenario, runs, story});
+    Object.assign(this, {scene, ...work});
+    this.#hasNewSettings = true;
+    this.view.tell('');
   }
 
   #keep() {
@@ -95,13 +120,8 @@ export class Player {
     this.#kept.set(scene, work);
   }
 
-  // With reduced motion, a scene opens with its result and stands still.
   async open(scene, scenario) {
-    await this.#film(scene, scenario, scene.begin);
-    this.#hasNewSettings = true;
-    this.view.tell('');
-    this.isPaused = reducedMotion.matches;
-    this.now = this.isPaused ? this.story.moments.at(-1)?.t ?? scene.begin : scene.begin;
+    this.#show(scene, await this.#filmAnew(scene, scenario));
   }
 
   openExample(scene) {
@@ -114,70 +134,63 @@ export class Player {
     const work = this.#kept.get(scene);
     if (!work) return this.openExample(scene);
 
-    this.#keep();
-    if (!work.story) await this.#film(scene, work.scenario, scene.begin);
-    Object.assign(this, {scene, ...work});
-    this.#hasNewSettings = true;
-    this.view.tell('');
+    this.#show(scene, work.story ? work : {...work, ...await this.#film(scene, work.scenario)});
   }
 
   // Such a scene has only summary, draw and connect. Without a story, the time stands still.
   showWithoutFilm(scene) {
-    this.#keep();
-    Object.assign(this, {scene, story: undefined});
+    this.#show(scene, {story: undefined});
   }
 
   // The new run does not inherit the time by which playing has lengthened the old one.
-  restart(edit) {
-    const {scene} = this;
+  // Without an owner, it restarts the scene that is shown when its turn comes.
+  restart(edit, owner) {
     this.later(async () => {
-      if (!this.story || scene !== this.scene) return;
+      const scene = owner ?? this.scene, work = this.#workIn(scene);
+      if (!work.story) return;
 
-      const scenario = edit(this.scenario);
+      const scenario = edit(work.scenario);
       const changes = scenario.faults.flatMap((f) => [f.at, endOf(f)]).filter((t) => t <= scenario.duration);
       const needed = Math.floor(Math.max(scene.begin, ...changes)) + scene.span;
-      await this.open(scene, {...scenario, duration: Math.max(scene.begin + scene.span, Math.min(scenario.duration, needed))});
+      const duration = Math.max(scene.begin + scene.span, Math.min(scenario.duration, needed));
+
+      Object.assign(work, await this.#filmAnew(scene, {...scenario, duration}));
+      this.#hasNewSettings = true;
+      this.view.tell('');
     });
   }
 
   // edit(faults, at) returns the new faults. An action in the past drops those that have not begun yet, and says so.
-  act(edit) {
+  act(scene, edit) {
     this.later(async () => {
-      const {scene, scenario, runs, story, now} = this, at = inMilliseconds(this.now + 0.002);
+      const work = this.#workIn(scene), {scenario, runs, story, now, isPaused} = work, at = inMilliseconds(now + 0.002);
       if (at >= scene.longest) throw new Error('This run has reached its end. Rewind it, or press Clear.');
 
       const faults = edit(scenario.faults.filter((f) => f.at < at), at);
       if (faults.length > FAULTS_MOST) throw new Error(`A run has at most ${FAULTS_MOST} faults and writes. Rewind it, or press Clear.`);
 
       const duration = Math.min(scene.longest, Math.ceil(at + scene.span));
-      await this.#film(scene, {...scenario, faults, duration}, Math.min(at - 0.001, scenario.duration), this.runs);
-      this.now = at + 1e-4; // just behind it, however the end of a fault is rounded
+      Object.assign(work, await this.#film(scene, {...scenario, faults, duration}, Math.min(at - 0.001, scenario.duration), {runs, story}));
+      work.now = at + 1e-4; // just behind it, however the end of a fault is rounded
 
-      const dropped = scenario.faults.filter((f) => f.at >= at).length, undo = () => this.later(() => this.#undo({scene, scenario, runs, story, now}));
+      const dropped = scenario.faults.filter((f) => f.at >= at).length;
+      const undo = () => this.later(() => this.#show(scene, {scenario, runs, story, now, isPaused}));
       if (dropped === 0) this.view.tell('');
       else this.view.tell(`The run goes another way from here, without its ${count(dropped, 'later action')}.`, {offer: {words: 'Undo', run: undo}});
     });
   }
 
-  #undo(work) {
-    this.#keep();
-    Object.assign(this, work);
-    this.view.tell('');
-  }
-
   // Ends the fault if it is going on, and else begins it.
-  toggle(fault) {
-    this.act((faults, at) => {
+  toggle(scene, fault) {
+    this.act(scene, (faults, at) => {
       const going = faults.find((f) => f.fault === fault.fault && f.nodes === fault.nodes && f.others === fault.others && at < endOf(f));
       return going ? ending(faults, going, at) : [...faults, {at, ...fault}];
     });
   }
 
-  #filmMore() {
-    this.later(async () => {
-      const {scene, scenario} = this, duration = Math.min(scene.longest, scenario.duration + scene.span);
-      if (this.canGoOn) await this.#film(scene, {...scenario, duration}, scenario.duration, this.runs);
-    });
+  async #filmMore() {
+    const {scene, scenario, runs, story} = this, duration = Math.min(scene.longest, scenario.duration + scene.span);
+    if (this.canGoOn) Object.assign(this, await this.#film(scene, {...scenario, duration}, scenario.duration, {runs, story}));
   }
 
   #moveTo(t) {
@@ -198,19 +211,26 @@ export class Player {
   }
 
   stepForward() {
-    if (this.now >= this.end && this.canGoOn) this.#filmMore();
-    this.seek(this.#nextMoment() ?? this.now + 1);
+    this.later(async () => {
+      if (!this.story) return;
+      if (this.now >= this.end) await this.#filmMore();
+      this.seek(this.#nextMoment() ?? this.now + 1);
+    });
   }
 
   stepBack() {
     this.seek(this.story.moments[countUntil(this.story.moments, this.now - 1e-7) - 1]?.t ?? this.scene.begin);
   }
 
+  // The button changes at once, and the choice also holds for a run that is still being made.
   togglePause() {
-    if (this.isPaused && this.isOver) this.now = this.scene.begin;
-    this.isPaused = !this.isPaused;
-    this.view.tell('');
-    this.draw();
+    const isPaused = this.isPaused = !this.isPaused;
+    this.whenFree(() => {
+      if (!isPaused && this.isOver) this.now = this.scene.begin;
+      this.isPaused = isPaused;
+      this.view.tell('');
+      this.draw();
+    });
   }
 
   // Time slows down while a packet of the story is under way, and hurries while the next moment is far.
@@ -225,7 +245,7 @@ export class Player {
     if (this.isPaused || this.jobs > 0 || !this.story) return;
 
     if (this.now >= this.end && this.canGoOn) {
-      this.#filmMore();
+      this.later(() => this.#filmMore());
     } else if (!reducedMotion.matches) {
       this.#moveTo(this.now + seconds * this.#pace());
     } else if ((this.#stillFor += seconds) >= STILL_SPAN) {

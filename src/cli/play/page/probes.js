@@ -35,14 +35,26 @@ function newsStep(run, first, type, audience, {title, text, colour, label}) {
   return step(title, text, styled(told, colour, label), [...changes.map((v) => v.t), ...told.map((p) => p.t)]);
 }
 
-// The nodes that have reached this verdict, if most of those that run disagree with them. Otherwise undefined.
-function minorityOf(run, verdict) {
-  const t = verdict.t + NEWS_SPAN, isOff = (node) => run.faults('switch_off', t).some((f) => nodeOf(f.nodes) === node);
-  const hasBelieved = (node) => run.view(node, verdict.of, verdict.t) === 'failed' ||
-    between(run.views, verdict.t, t).some((v) => v.node === node && v.of === verdict.of && v.view === 'failed');
+const runningAt = (run, t) => range(run.nodes).filter((node) => !run.faults('switch_off', t).some((f) => nodeOf(f.nodes) === node));
+const isFilmedToTheEnd = (run, news) => news.t + NEWS_SPAN <= run.scenario.duration;
 
-  const others = range(run.nodes).filter((node) => node !== verdict.of && !isOff(node)), believers = others.filter(hasBelieved);
-  return t <= run.scenario.duration && believers.length > 0 && believers.length < others.length / 2 ? believers : undefined;
+// The nodes to which working links lead from the node that has an opinion first.
+function reachOf(run, {node, t}) {
+  const isCut = (...pair) => run.faults('cut', t).some((f) => pair.includes(nodeOf(f.nodes)) && pair.includes(nodeOf(f.others)));
+  const reach = new Set([node]), running = runningAt(run, t);
+  for (const from of reach) for (const to of running) if (!isCut(from, to)) reach.add(to);
+  return reach;
+}
+
+// The nodes that share this verdict, unless they are most of those that run. Otherwise undefined.
+// If the film ends too soon to tell, the verdict convinces those in its reach that suspect the member already.
+function minorityOf(run, verdict) {
+  const {t, of} = verdict, reach = reachOf(run, verdict), running = runningAt(run, t);
+  const isConvinced = (node) => isFilmedToTheEnd(run, verdict) ?
+    between(run.views, t, t + NEWS_SPAN).some((v) => v.node === node && v.of === of && v.view === 'failed') : run.view(node, of, t) === 'suspect';
+
+  const believers = running.filter((node) => run.view(node, of, t) === 'failed' || (reach.has(node) && isConvinced(node)));
+  return believers.length <= running.length / 2 ? believers : undefined;
 }
 
 function verdictStep(run, probe, ending, before) {
@@ -61,7 +73,7 @@ function followSuspicion(run, probe, suspicion) {
   const who = name(probe.who), prober = name(probe.prober), hasRelays = probe.steps[1].packets.length > 0;
   const before = `${prober} got no answer from ${who}${hasRelays ? ', not even through relays,' : ''} and suspected it.`;
   probe.audience = audienceOf(run, suspicion, 'suspect');
-  const isUnheard = probe.audience.size === 1 && suspicion.t + NEWS_SPAN <= run.scenario.duration;
+  const isUnheard = (isFilmedToTheEnd(run, suspicion) ? probe.audience : reachOf(run, suspicion)).size === 1;
   probe.steps.push(newsStep(run, suspicion, 'suspect', probe.audience, {
     title: isUnheard ? 'The suspicion reaches nobody' : 'The suspicion spreads',
     text: isUnheard ? `${prober} suspects ${who}, but its gossip reaches nobody. So this is only the opinion of ${prober}.` :

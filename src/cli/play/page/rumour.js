@@ -2,6 +2,7 @@
 //
 // Scene 1: three clusters spread the same write by push, pull and push-pull. A node waits on the rim until it hears, and then joins the
 // tree of who told whom. The rings are rounds.
+import {isOfTree} from './arrivals.js';
 import {$, Pen, TAU, clamp, distance, polar, put, range, reducedMotion} from './pen.js';
 import {countUntil, message, nodeOf, rangeOf, underWay} from './run.js';
 import {count, name, number} from './words.js';
@@ -43,14 +44,27 @@ function readRace(run, i) {
     rounds: (doneAt - WRITE_AT) / run.round,
     angles: anglesOf(run, heard),
     calls: run.packets.filter((p) => message(p, 'store-pull') || message(p, 'store-push-pull')),
-    messages: run.packets.filter((p) => p.t >= WRITE_AT && isOfRumour(p)),
-    wasted: arrived.filter((p) => heard[p.to]?.by !== p).map((p) => ({t: p.arrives})).sort((a, b) => a.t - b.t),
+    messages: run.packets.filter((p) => p.t >= WRITE_AT && isOfRumour(p) && !isOfTree(p)),
+    repairs: heard.filter(({by}) => by && isOfTree(by)).sort((a, b) => a.t - b.t),
+    wasted: arrived.filter((p) => heard[p.to]?.by !== p && !isOfTree(p)).map((p) => ({t: p.arrives})).sort((a, b) => a.t - b.t),
   };
 }
 
+function helpOf(race, now) {
+  const repairs = countUntil(race.repairs, now);
+  return repairs > 0 ? ` (${repairs} by anti-entropy)` : '';
+}
+
 function standing(race, now) {
-  if (now >= race.doneAt) return `converged in ${race.rounds.toFixed(1)} rounds`;
-  return `${countUntil(race.run.keys, now)} of ${race.run.nodes} know`;
+  const help = helpOf(race, now);
+  if (now >= race.doneAt) return `converged in ${race.rounds.toFixed(1)} rounds${help}`;
+  return `${countUntil(race.run.keys, now)} of ${race.run.nodes} know${help}`;
+}
+
+// Anti-entropy runs beside each mode, and may reach a node before gossip does.
+function creditRepairs(races) {
+  const helped = races.filter(({repairs}) => repairs.length > 0).map(({mode, repairs}) => `${count(repairs.length, 'node')} with ${mode}`);
+  return helped.length > 0 ? ` Anti-entropy, and not gossip, reached ${new Intl.ListFormat('en-GB').format(helped)}.` : '';
 }
 
 function cost(race, until) {
@@ -73,13 +87,15 @@ function drawHead(pen, {mode, motto}) {
 // A request is drawn only while its sender does not know.
 const drawnOf = ({copies, calls, heard}) => [...copies, ...calls.filter((p) => !(heard[p.node]?.t <= p.arrives))];
 
+const colourOf = ({mode}, teller) => teller && isOfTree(teller) ? 'ink' : mode;
+
 function drawPackets(pen, race, at, size, now) {
   for (const p of underWay(race.calls, now, 0.05)) {
     if (!(race.heard[p.node]?.t <= now)) pen.faded(0.5, () => pen.flight(p, at, now, size, 'dim', 0.8, {dash: [3, 3]}));
   }
   for (const p of underWay(race.copies, now, 0.05)) {
     if (race.heard[p.to]?.by !== p) pen.faded(0.3, () => pen.flight(p, at, now, size, race.mode, 1));
-    else if (now < p.arrives) pen.flight(p, at, now, size, race.mode, 2.5);
+    else if (now < p.arrives) pen.flight(p, at, now, size, colourOf(race, p), 2.5);
   }
 }
 
@@ -102,16 +118,16 @@ function drawRace(race, lastRound, now) {
 
   drawPackets(pen, race, at, size, now);
   heard.forEach(({by}, node) => {
-    if (by && knows(node)) pen.line([at[by.node], at[node]], mode, size / 4.5);
+    if (by && knows(node)) pen.line([at[by.node], at[node]], colourOf(race, by), size / 4.5);
   });
   const hasOutline = size > 4; // outlines of many small dots would take most of a frame's time
   at.forEach((point, node) => {
-    if (knows(node)) pen.dot(point, node === run.keys[0].node ? 9 : size, mode, hasOutline && 'paper', 1);
+    if (knows(node)) pen.dot(point, node === run.keys[0].node ? 9 : size, colourOf(race, heard[node].by), hasOutline && 'paper', 1);
     else pen.dot(point, size, hasOutline ? 'paper' : 'grey', hasOutline && 'dim', 1);
   });
 
   if (hasBegun && round > 0 && now < race.doneAt) pen.pill(`round ${round}`, polar(centre, radius(WRITE_AT + round * run.round), 0), mode);
-  pen.text(standing(race, now), [16, pen.height - 38], {size: 15, colour: mode, align: 'left', weight: 700});
+  pen.text(standing(race, now), [16, pen.height - 38], {size: 15, colour: mode, align: 'left', weight: 700, most: pen.width - 32});
   pen.text(cost(race, front), [16, pen.height - 17], {align: 'left', most: pen.width - 32});
   put(pen.canvas, 'ariaLabel', `${mode}: ${standing(race, now)}; ${cost(race, front)}`);
 }
@@ -148,12 +164,21 @@ function choose(select, value) {
   select.value = value;
 }
 
-function restart(player, origin) {
-  const nodes = +$('nodes').value, options = {store_fanout: +$('fanout').value, store_eager: +$('eager').checked};
-  const changes = {nodes, loss: +$('loss').value, faults: [write(origin % nodes)]};
-  $('origin').value = origin; // the next choice may come before this run
-  player.restart((scenario) => ({...scenario, ...changes, options: {...scenario.options, ...options}}));
+// Each choice changes one setting. The other controls may still show a run that is being replaced.
+function restart(player, {origin, options, ...changes}) {
+  player.restart((scenario) => {
+    const [before] = scenario.faults, writer = origin ?? (before ? nodeOf(before.nodes) : 0), {nodes} = {...scenario, ...changes};
+    return {...scenario, ...changes, options: {...scenario.options, ...options}, faults: [write(writer % nodes)]};
+  }, rumour);
 }
+
+const SETTINGS = {
+  fanout: ({value}) => ({options: {store_fanout: +value}}),
+  eager: ({checked}) => ({options: {store_eager: +checked}}),
+  nodes: ({value}) => ({nodes: +value}),
+  loss: ({value}) => ({loss: +value}),
+  origin: ({value}) => ({origin: +value}),
+};
 
 export const rumour = {
   begin: BEGIN,
@@ -176,7 +201,7 @@ export const rumour = {
     const ticks = range(lastRound + 1).map((k) => WRITE_AT + k * round).filter((t) => t < doneAt);
     const lines = [
       {t: WRITE_AT, text: `${name(origin)} writes a key.`},
-      ...ticks.slice(1).map((t, k) => ({t, text: `After round ${k + 1}: ${races.map((r) => `${r.mode} ${countUntil(r.run.keys, t)}`).join(', ')}.`})),
+      ...ticks.slice(1).map((t, k) => ({t, text: `After round ${k + 1}: ${races.map((r) => `${r.mode} ${countUntil(r.run.keys, t)}${helpOf(r, t)}`).join(', ')}.`})),
       ...races.map((race) => ({t: race.doneAt, text: `With ${race.mode}, ${standing(race, race.doneAt)}.`})),
     ];
     const focus = lastRound <= 2 ? [{t: WRITE_AT, arrives: doneAt}] : [];
@@ -201,7 +226,7 @@ export const rumour = {
       'Eager copies do not wait for a round, so the mode hardly matters.';
     const loss = scenario.loss > 0 ? `, although ${number(scenario.loss * 100)}\u00a0% of the packets were lost` : '';
     return `All ${nodes} nodes knew after ${rounds(first)} rounds with ${first.mode}, ${rounds(second)} with ${second.mode} and ` +
-      `${rounds(third)} with ${third.mode}${loss}. ${lesson} Chance plays a part in each run, so press Again to compare.`;
+      `${rounds(third)} with ${third.mode}${loss}.${creditRepairs(races)} ${lesson} Chance plays a part in each run, so press Again to compare.`;
   },
 
   draw(story, now) {
@@ -220,10 +245,10 @@ export const rumour = {
 
   actionAt(canvas, point) {
     const gaps = places[canvas.id]?.map((place) => distance(place, point)) ?? [], gap = Math.min(...gaps), node = gaps.indexOf(gap);
-    return gap <= NODE_REACH ? {gap, words: `Start the rumour at ${name(node)}`, run: (player) => restart(player, node)} : undefined;
+    return gap <= NODE_REACH ? {gap, words: `Start the rumour at ${name(node)}`, run: (player) => restart(player, {origin: node})} : undefined;
   },
 
   connect(player) {
-    for (const id of ['fanout', 'nodes', 'loss', 'eager', 'origin']) $(id).onchange = () => restart(player, +$('origin').value);
+    for (const [id, settingOf] of Object.entries(SETTINGS)) $(id).onchange = () => restart(player, settingOf($(id)));
   },
 };

@@ -57,20 +57,30 @@ function readSplit({run, keys, comparisons}, wall, next, freeAt) {
   return {wall, healedAt, missing, shown, gossiped, spent, everywhereAt, equalAt: equalAt < (next?.at ?? Infinity) ? equalAt : Infinity};
 }
 
-// Gossip may also miss a node without a split, or on one side of it. Adds a comparison for each key that then came by tree only in that way.
-function withOtherComparisons(shown, comparisons) {
-  const delivers = (c) => c.moved.some((key) => key.by.some((p) => c.packets.includes(p)));
-  const isFree = (c) => shown.every((other) => c.until < other.from || other.until < c.from);
-  const others = chooseComparisons(comparisons.filter((c) => delivers(c) && isFree(c)), shown.flatMap((c) => c.moved));
-  return [...shown, ...others].sort((a, b) => a.from - b.from);
+// Adds a comparison for each further key that came by tree. Gossip may also miss a node without a split, or on one side of it.
+// Two comparisons overlap only if a key has moved in no other way.
+function withOtherComparisons(across, comparisons) {
+  const delivering = comparisons.filter((c) => c.moved.some((key) => key.by.some((p) => c.packets.includes(p))));
+  const isFree = (c) => across.every((other) => c.until < other.from || other.until < c.from);
+  const shown = [...across, ...chooseComparisons(delivering.filter(isFree), across.flatMap((c) => c.moved))];
+
+  for (const c of delivering) {
+    if (c.moved.some((key) => !shown.some((other) => other.moved.includes(key)))) shown.push(c);
+  }
+  return shown.sort((a, b) => a.from - b.from);
+}
+
+// The comparison that has begun or ended last, which is the one that the text tells of.
+function latestOf(comparisons, t) {
+  const toldAt = (c) => c.until <= t ? c.until : c.from;
+  return comparisons.filter((c) => c.from <= t).sort((a, b) => toldAt(a) - toldAt(b)).at(-1);
 }
 
 const pairOf = ({pair}) => pair.map(name).join(' and ');
 
 function resultOf(comparison) {
   const {moved, keyCount, bytes} = comparison;
-  const keys = keyCount ? `${number(moved.length)} of ${count(keyCount, 'key')}` : count(moved.length, 'key');
-  return `${pairOf(comparison)} compared their Merkle trees, and moved ${keys} with ${count(bytes, 'byte')}.`;
+  return `${pairOf(comparison)} compared their Merkle trees, and moved ${number(moved.length)} of ${count(keyCount, 'key')} with ${count(bytes, 'byte')}.`;
 }
 
 const linesOfComparison = (c) => [
@@ -78,10 +88,10 @@ const linesOfComparison = (c) => [
   {t: c.until, text: resultOf(c)},
 ];
 
+// It promises nothing, since the user may split the network in the next moment.
 function lineOfWrite(key, walls) {
-  const reachesAll = key.everywhereAt < Infinity && !key.by.some(isOfTree);
-  const reach = reachesAll && !walls.some((wall) => wall.at < key.everywhereAt && key.t < endOf(wall)) ? 'spreads it to all nodes' : 'begins to spread it';
-  return {t: key.t, text: `${name(key.writer)} writes the key ${lettersOf([key])}. Gossip ${wallAt(walls, key.t) ? 'spreads it only on its side of the split' : reach}.`};
+  const reach = wallAt(walls, key.t) ? 'spreads it only on its side of the split' : 'begins to spread it';
+  return {t: key.t, text: `${name(key.writer)} writes the key ${lettersOf([key])}. Gossip ${reach}.`};
 }
 
 // `all` are the comparisons of the whole story.
@@ -91,7 +101,7 @@ function linesOfSplit({wall, healedAt, missing, shown, gossiped, spent, everywhe
 
   const ends = `All ${NODES} nodes had the keys ${seconds(everywhereAt - healedAt)} after the healing, and their roots are equal again.`;
   const next = spent.length > 0 ? `Gossip about ${lettersOf(spent)} ends before it gets across, so that is left to the trees.` : 'Now the nodes have to find that out.';
-  const isOnShow = shown.length === 1 && shown[0] === all.findLast((c) => c.from <= equalAt);
+  const isOnShow = shown.length === 1 && shown[0] === latestOf(all, equalAt);
   return [
     splits,
     {t: healedAt, text: `The network heals, and the stores differ in ${count(missing.length, 'key')}. ${next}`},
@@ -125,7 +135,7 @@ function drawPackets(pen, {run, keys}, comparison, fly, now) {
 }
 
 function drawSides(story, worn, comparison, now) {
-  const {run} = story, pen = Pen.begin('sides'), middle = pen.width / 2, r = clamp(pen.width / 20, 18, 25);
+  const {run} = story, pen = Pen.begin('sides'), middle = pen.width / 2, r = clamp(Math.min(pen.width / 20, pen.height / 17), 18, 25);
   const isSplit = wallAt(run.scenario.faults, now) !== undefined;
   const at = range(NODES).map((node) => {
     const [x, y] = polar([0, 0], 1, -(node + 0.5) / NODES * TAU);
@@ -143,7 +153,7 @@ function drawSides(story, worn, comparison, now) {
     if (comparison?.pair.includes(node)) pen.dot(point, r + 5, null, 'relay', 3);
     drawHolder(pen, worn, point, r, node, now);
   });
-  for (const label of labels) pen.pill(...label);
+  pen.pills(labels);
 
   [0, NODES - 1].forEach((node, side) => {
     const seen = range(NODES).filter((other) => run.view(node, other, now) !== 'failed').length;
@@ -171,7 +181,7 @@ function drawWaiting(pen, {run, keys, shown}, drawNode, now) {
 
 // A comparison stays on show until the next split or write after its end.
 function comparisonAt({run, shown}, now) {
-  const comparison = shown.findLast((c) => c.from <= now);
+  const comparison = latestOf(shown, now);
   return comparison && !run.scenario.faults.some((f) => comparison.until < f.at && f.at <= now) ? comparison : undefined;
 }
 
@@ -233,10 +243,10 @@ export const split = {
   connect(player) {
     $('wall').onclick = () => {
       if (wallAt(player.scenario.faults, player.now)) $('trees').scrollIntoView({block: 'nearest'}); // on a phone they lie below the button
-      player.act(splitOrHeal);
+      player.act(split, splitOrHeal);
     };
     $('sides-nodes').onclick = ({target}) => {
-      if (target.dataset.node) player.act((faults, at) => write(faults, at, +target.dataset.node));
+      if (target.dataset.node) player.act(split, (faults, at) => write(faults, at, +target.dataset.node));
     };
   },
 };

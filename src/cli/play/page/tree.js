@@ -5,7 +5,7 @@
 import {isOfTree, keysIn} from './arrivals.js';
 import {drawKey, drawKeys, lettersOf} from './keys.js';
 import {clamp, distance, mix, put, range} from './pen.js';
-import {count, number} from './words.js';
+import {count} from './words.js';
 
 const CHILDREN = 16, PLACES = 2 ** 32;
 
@@ -105,7 +105,7 @@ export function drawRoots(pen, pair, differs, words, drawNode) {
 
 // drawNode(point, node) draws a node with its keys.
 export function drawComparison(pen, comparison, run, drawNode, now) {
-  const {pair, packets, moved, bytes, keyCount, until} = comparison, isOver = until <= now, isEqual = isOver && run.hasSameRoot(...pair, now);
+  const {pair, packets, moved, bytes, until} = comparison, isOver = until <= now, isEqual = isOver && run.hasSameRoot(...pair, now);
   const middle = pen.width / 2, reach = Math.min(170, middle - 52), row = (y) => [[middle - reach, y], [middle + reach, y]];
 
   const top = row(44), root = [middle, 44], colour = isEqual ? 'good' : 'bad';
@@ -114,7 +114,7 @@ export function drawComparison(pen, comparison, run, drawNode, now) {
   pair.forEach((node, side) => drawNode(top[side], node));
   drawHash(pen, root, 70, colour);
 
-  const roots = isEqual ? 'the roots are equal again' : `one hash of ${keyCount ? number(keyCount) : 'all'} keys`;
+  const roots = isEqual ? 'the roots are equal again' : 'one hash of all keys';
   pen.text(roots, [middle, 18], {colour: isEqual ? 'good' : 'dim'});
   drawMoves(pen, comparison, row(pen.height - 74), now);
 

@@ -10,6 +10,7 @@ import {count, number, seconds} from './words.js';
 const MODES = ['push', 'pull', 'push-pull'];
 const SIZES = [10, 30, 100, 300, 1000, 3000, 10000, 30000, 100000];
 const CONTROLS = ['mode', 'fanout', 'interval', 'nodes'];
+const RETRY_MS = 2000;
 
 const rounds = (result) => result.rounds.mean.toFixed(1);
 const messagesInAll = (result) => Math.round(result.messages_per_node * result.nodes);
@@ -29,6 +30,7 @@ const PRESETS = {
   },
 };
 
+let retry; // the timer that asks a silent simulator again
 const measurements = new Map();
 const keyOf = ({mode, nodes, fanout}) => `${mode} ${nodes} ${fanout}`;
 const resultOf = (setting) => measurements.get(keyOf(setting));
@@ -52,17 +54,20 @@ function neededFor(chosen) {
 // Each turn reads the controls again, so a new choice waits for one measurement at most.
 async function measure(player) {
   const next = () => player.scene === why && neededFor(readControls()).find(isMissing);
-  player.view.tell('');
   if (why.isBusy) return player.draw();
+  clearTimeout(retry);
 
   why.isBusy = true;
   try {
     for (let setting = next(); setting; setting = next()) {
       player.draw();
       measurements.set(keyOf(setting), await fetchMeasurement(setting));
+      if (retry && player.scene === why) player.view.tell('');
+      retry = undefined;
     }
   } catch (error) {
-    player.fail(error);
+    if (player.scene === why) player.fail(error, () => measure(player));
+    if (error.isSilence) retry = setTimeout(measure, RETRY_MS, player);
   }
   why.isBusy = false;
   player.draw();
@@ -129,12 +134,12 @@ export const why = {
   },
 
   connect(player) {
-    for (const control of CONTROLS) $(`why-${control}`).onchange = () => measure(player);
+    for (const control of CONTROLS) $(`why-${control}`).onchange = () => why.open(player);
 
     for (const [id, {settings}] of Object.entries(PRESETS)) {
       $(id).onclick = () => {
         for (const control of CONTROLS) $(`why-${control}`).value = settings[control];
-        measure(player);
+        why.open(player);
       };
     }
   },
