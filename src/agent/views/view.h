@@ -54,8 +54,10 @@ bool health_is_ready(struct agent *agent, struct text *why);
 bool health_json(struct agent *agent, struct text *out);
 /* The incidents of one member, and the conclusion of `hearsay why`. */
 struct survey_verdict health_judge(struct agent *agent, const char *member, enum survey_scope scope);
-/* Begins the JSON of GET /v1/problems?all. */
+/* Begins the JSON of the problems of all members. */
 void health_survey(struct agent *agent, enum survey_notes notes, uint32_t round, struct listing *rows, struct text *out);
+/* Begins the JSON of GET /v1/problems?all: the same, and what `hearsay status` makes of it. */
+listing_writer health_overview;
 
 #define VIEW_TAGS_BYTES ((size_t)2 * HEARSAY_META_MAX)
 /* The tags as a map. */

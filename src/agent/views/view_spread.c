@@ -4,6 +4,8 @@
  */
 #include "agent/views/view.h"
 
+#include "common/explain/spread_words.h"
+
 /* Below 0 it is unknown. */
 static struct field span_field(enum face face, const char *in_us, const char *in_ms, int64_t us)
 {
@@ -36,13 +38,23 @@ void view_spread(const struct spreading *s, struct listing *rows, struct text *o
 {
     enum face face = FACE_OF(rows);
     const struct spread *spread = &s->spread;
+    struct spread_figures figures = {s->members,
+                                     spread->answered,
+                                     spread->count,
+                                     spread->hops,
+                                     spread->half_us,
+                                     spread->all_us,
+                                     .absent = text_bytes(&s->absentees.reasons)};
 
     for (const struct spread_node *n = spread->nodes; n != NULL && n < spread->nodes + spread->count; n++) {
         struct detail detail = {*n, ""};
         bytes_copy(detail.from, n->from, n->from == NULL ? 0 : strnlen(n->from, HEARSAY_NAME_MAX));
         listing_mark(rows, n->name, &detail, offsetof(struct detail, from) + strlen(detail.from) + 1);
+        figures.has_unknown_hops |= n->hops == SPREAD_NO_HOPS;
     }
 
+    struct text words = {};
+    spread_words(&figures, &words);
     listing_open(rows, write_nodes, out,
                  FIELDS(field_text(NAMED("Name", "name"), s->event.name), field_uint(NAMED("LTime", "ltime"), s->event.ltime),
                         field_uint(NAMED("AtMs", "began_ms"), s->began_ms), FOR_RPC(field_bool("IsOrigin", spread->has_origin)),
@@ -52,5 +64,7 @@ void view_spread(const struct spreading *s, struct listing *rows, struct text *o
                         span_field(face, "HalfUs", "half_ms", spread->half_us), span_field(face, "MostUs", "most_ms", spread->most_us),
                         span_field(face, "AllUs", "all_ms", spread->all_us), span_field(face, "MovedUs", "moved_ms", spread->moved_us),
                         field_encoded(NAMED("Absent", "absent"), text_bytes(&s->absentees.reasons)),
+                        FOR_HTTP(field_uint("expected", spread_words_expected(&figures))), FOR_HTTP(field_str("summary", words.data)),
                         LISTING_ROWS(rows, NAMED("Nodes", "nodes"))));
+    text_deinit(&words);
 }

@@ -97,7 +97,7 @@ void web_answer_problems(struct call *call)
         return;
     }
     if (is_all) {
-        health_survey(call->agent, SURVEY_WITH_NOTES, SURVEY_NEWEST, &list.rows, &call->body);
+        health_overview(call->agent, &list.rows, &call->body);
     } else {
         (void)health_json(call->agent, &call->body);
     }

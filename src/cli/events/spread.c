@@ -8,6 +8,7 @@
 #include "cli/base/command.h"
 #include "cli/items/holders.h"
 #include "cli/base/plain.h"
+#include "common/explain/spread_words.h"
 #include "common/rpc/fields.h"
 #include "core/wire/msgpack.h"
 
@@ -19,7 +20,6 @@
 #define WAIT_MS 30000
 #define BAR 40   /* columns */
 #define CURVE 12 /* rows at most */
-#define NAMED_MOST 10
 
 static const char *ltime_word;
 
@@ -101,50 +101,13 @@ static double ms(int64_t us)
     return (double)us / 1000;
 }
 
-/* The reader stands at the first name. */
-static uint32_t find_absent(const struct spread *s, const char *reason, struct reader *names)
+static struct spread_figures figures_of(const struct spread *s)
 {
-    struct reader r = reader_of(s->absent);
-    *names = (struct reader){};
-    return s->absent.size > 0 && FIELDS_READ(&r, INTO(reason, names)) && names->at != nullptr ? msgpack_get_array(names) : 0;
-}
-
-static uint32_t count_absent(const struct spread *s, const char *reason)
-{
-    return find_absent(s, reason, &(struct reader){});
-}
-
-/* Those who have answered, less those who cannot tell or who joined later. */
-static uint64_t count_witnesses(const struct spread *s)
-{
-    return s->absent.size > 0 ? s->count + count_absent(s, "missing") : s->answered > s->count ? s->answered : s->count;
-}
-
-static uint32_t count_unconfirmed(const struct spread *s)
-{
-    return count_absent(s, "silent") + count_absent(s, "failed");
-}
-
-/* The field "members" dates from before the question, and a member may have failed or returned since. */
-static uint64_t count_members(const struct spread *s)
-{
-    uint64_t excused = count_absent(s, "restarted") + count_absent(s, "joined") + count_absent(s, "unknown");
-    return s->absent.size > 0 ? count_witnesses(s) + count_unconfirmed(s) + excused : s->members;
-}
-
-static void print_absent(const struct spread *s, const char *reason, const char *words)
-{
-    struct reader names;
-    uint32_t count = find_absent(s, reason, &names);
-    for (uint32_t i = 0; i < count && i < NAMED_MOST; i++) {
-        fputs(i == 0 ? words : ", ", stdout);
-        plain_print_tame(msgpack_get_raw(&names));
+    struct spread_figures figures = {s->members, s->answered, s->count, s->hops, s->half_us, s->all_us, .absent = s->absent};
+    for (size_t i = 0; i < s->count; i++) {
+        figures.has_unknown_hops |= s->nodes[i].hops < 0;
     }
-
-    if (count > NAMED_MOST) {
-        printf(" and %u more", count - NAMED_MOST);
-    }
-    fputs(count > 0 ? ".\n" : "", stdout);
+    return figures;
 }
 
 static void print_nodes(const struct spread *s)
@@ -167,10 +130,9 @@ static void print_nodes(const struct spread *s)
 }
 
 /* How many had heard by when: a row for each node, or for each twelfth of them. */
-static void print_curve(const struct spread *s)
+static void print_curve(const struct spread *s, uint64_t all)
 {
     size_t rows = s->count < CURVE ? s->count : CURVE;
-    uint64_t all = count_witnesses(s) + count_unconfirmed(s);
     printf("\n");
     for (size_t row = 1; row <= rows; row++) {
         size_t heard = row * s->count / rows;
@@ -185,6 +147,8 @@ static void print_text(struct spread *s)
     char when[32], *origin = s->has_origin ? s->nodes[0].name : NULL;
     time_t seconds = (time_t)(s->began_ms / 1000);
     struct tm clock;
+    struct spread_figures figures = figures_of(s);
+    struct text words = {};
     plain_tame(s->name);
     for (size_t i = 0; i < s->count; i++) {
         plain_tame(s->nodes[i].name);
@@ -197,31 +161,11 @@ static void print_text(struct spread *s)
            (unsigned)(s->began_ms % 1000));
     if (s->count > 0) {
         print_nodes(s);
-        print_curve(s);
+        print_curve(s, spread_words_expected(&figures));
     }
-    printf("\n%zu of %llu nodes that %s have received it (the cluster had %llu members)", s->count, (unsigned long long)count_witnesses(s),
-           count_witnesses(s) < s->answered ? "can tell" : "answered", (unsigned long long)count_members(s));
-    if (s->half_us >= 0) {
-        printf(": half after %.1f ms", ms(s->half_us));
-    }
-    if (s->all_us >= 0 && count_unconfirmed(s) == 0) {
-        printf(", all after %.1f ms", ms(s->all_us));
-    }
-    bool are_hops_known = true;
-    for (size_t i = 0; i < s->count; i++) {
-        are_hops_known &= s->nodes[i].hops >= 0;
-    }
-    if (s->hops > 0) {
-        printf(", over at most %llu hop%s%s", (unsigned long long)s->hops, s->hops == 1 ? "" : "s",
-               are_hops_known ? "" : " where the route is known");
-    }
-    puts(".");
-    print_absent(s, "missing", "Missing: ");
-    print_absent(s, "failed", "Failed, so they have not confirmed it: ");
-    print_absent(s, "silent", "No answer from: ");
-    print_absent(s, "restarted", "Restarted since, so they cannot tell: ");
-    print_absent(s, "joined", "Joined later: ");
-    print_absent(s, "unknown", "No record of it, perhaps because they restarted or joined later: ");
+    spread_words(&figures, &words);
+    printf("\n%s\n", words.data);
+    text_deinit(&words);
     printf("Each node reported how long ago it received the event.\n");
     if (s->moved_us != 0) {
         printf("Some times were adjusted by up to %.1f ms, so that no node comes before its sender.\n", ms(s->moved_us));
@@ -237,7 +181,9 @@ static struct field field_ms(const char *name, int64_t us)
 
 static void print_json(const struct spread *s)
 {
-    struct text list = {0};
+    struct text list = {0}, words = {};
+    struct spread_figures figures = figures_of(s);
+    spread_words(&figures, &words);
     for (size_t i = 0; i < s->count; i++) {
         const struct heard *h = &s->nodes[i];
         json_item(&list, FIELDS(field_str("name", h->name), field_ms("after_ms", h->after_us),
@@ -249,9 +195,11 @@ static void print_json(const struct spread *s)
                             field_uint("answered", s->answered), field_uint("heard", s->count), field_uint("hops", s->hops),
                             field_ms("half_ms", s->half_us), field_ms("most_ms", s->most_us), field_ms("all_ms", s->all_us),
                             field_ms("moved_ms", s->moved_us), FIELD_IF(s->absent.size > 0, field_encoded("absent", s->absent)),
+                            field_uint("expected", spread_words_expected(&figures)), field_str("summary", words.data),
                             field_list("nodes", &list)),
                      2);
     text_deinit(&list);
+    text_deinit(&words);
 }
 
 /* ---- asking --------------------------------------------------------------------------------------------------------------------- */

@@ -24,19 +24,6 @@ const char *problem_tame_string(const json_t *string, char out[PROBLEM_TEXT])
     return out;
 }
 
-const char *problem_names(const char *const *names, long long count, char out[PROBLEM_TEXT])
-{
-    struct line line = line_of(out, PROBLEM_TEXT);
-    for (size_t i = 0; i < PROBLEM_NAMES_SHOWN && names[i] != NULL; i++) {
-        line_say(&line, "%s%s", i == 0 ? "" : ", ", names[i]);
-    }
-    if (count > PROBLEM_NAMES_SHOWN) {
-        line_say(&line, " and %lld more", count - PROBLEM_NAMES_SHOWN);
-    }
-    plain_tame(out);
-    return out;
-}
-
 const char *problem_nodes(const json_t *problem, char out[PROBLEM_TEXT])
 {
     const char *names[PROBLEM_NAMES_SHOWN];
@@ -68,48 +55,4 @@ const char *problem_silence(const json_t *answer, const json_t *member, char out
 void problem_print_wrapped(const char *text, int column, int indent)
 {
     wrap_print(stdout, text, (struct wrap){.width = wrap_width(WRAP_WIDEST), .column = column, .indent = indent});
-}
-
-enum rank { RANK_CRITICAL, RANK_WARNING, RANK_NOTE, RANKS };
-
-/* A silent member has no severity. */
-static enum rank rank_of(const json_t *statement)
-{
-    const char *severity = PROBLEM_FIELD(statement, "severity");
-    if (strcmp(severity, "critical") == 0) {
-        return RANK_CRITICAL;
-    }
-    return strcmp(severity, "note") == 0 ? RANK_NOTE : RANK_WARNING;
-}
-
-static void append_rank(json_t *statements, const json_t *list, enum rank rank, enum problem_choice choice)
-{
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        json_t *one = json_array_get(list, i);
-        if (rank_of(one) == rank && (choice == PROBLEMS_ALL || json_object_get(one, "incident") == NULL)) {
-            json_array_append(statements, one);
-        }
-    }
-}
-
-json_t *problem_statements(const json_t *answer, enum problem_choice choice)
-{
-    json_t *statements = must(json_array());
-    for (enum rank rank = RANK_CRITICAL; rank < RANKS; rank++) {
-        append_rank(statements, json_object_get(answer, "incidents"), rank, choice);
-        append_rank(statements, json_object_get(answer, "problems"), rank, choice);
-        append_rank(statements, json_object_get(answer, "silent"), rank, choice);
-    }
-    return statements;
-}
-
-size_t problem_count(const json_t *answer)
-{
-    json_t *statements = problem_statements(answer, PROBLEMS_UNEXPLAINED);
-    size_t count = 0;
-    for (size_t i = 0; i < json_array_size(statements); i++) {
-        count += rank_of(json_array_get(statements, i)) != RANK_NOTE;
-    }
-    json_decref(statements);
-    return count;
 }

@@ -5,10 +5,7 @@
 #ifndef HEARSAY_CLI_PROBLEM_TEXT_H
 #define HEARSAY_CLI_PROBLEM_TEXT_H
 
-#include <jansson.h>
-
-#define PROBLEM_TEXT 1024
-#define PROBLEM_NAMES_SHOWN 3
+#include "common/explain/statements.h"
 
 /* A copy that is safe for a terminal; "" for NULL. Returns out. */
 const char *problem_tame(const char *text, char out[PROBLEM_TEXT]);
@@ -16,8 +13,7 @@ const char *problem_tame(const char *text, char out[PROBLEM_TEXT]);
 /* The same for a JSON string, which may contain a NUL. */
 const char *problem_tame_string(const json_t *string, char out[PROBLEM_TEXT]);
 #define PROBLEM_FIELD(object, key) problem_tame_string(json_object_get(object, key), (char[PROBLEM_TEXT]){0})
-/* The members that report a problem: "a, b, c and 5 more". A NULL ends the names early. */
-const char *problem_names(const char *const *names, long long count, char out[PROBLEM_TEXT]);
+/* The members that report a problem. */
 const char *problem_nodes(const json_t *problem, char out[PROBLEM_TEXT]);
 /* How long before the answer's time_ms the moment under this key was. */
 const char *problem_age(const json_t *answer, const json_t *object, const char *key, char out[16]);
@@ -25,11 +21,5 @@ const char *problem_age(const json_t *answer, const json_t *object, const char *
 const char *problem_silence(const json_t *answer, const json_t *member, char out[PROBLEM_TEXT]);
 /* Prints a text within the terminal, or 100 columns. The cursor is at `column`, and further lines are indented. A `command` stays whole. */
 void problem_print_wrapped(const char *text, int column, int indent);
-
-enum problem_choice { PROBLEMS_UNEXPLAINED, PROBLEMS_ALL };
-/* A new list of the answer's incidents, problems and silent members, the worst first. Incidents have a "cause", and problems an "id". */
-json_t *problem_statements(const json_t *answer, enum problem_choice choice);
-/* How many of the unexplained statements are worse than a note. */
-size_t problem_count(const json_t *answer);
 
 #endif

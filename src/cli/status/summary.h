@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Sums up what is worth a look although it is no problem, such as unhealthy instances and notes. It is the first line of `hearsay status`,
- * which is all that many people read, and a note of `hearsay doctor`.
+ * The headline (src/common/explain/headline.h) from an agent's answers over RPC, which agents of every release can give.
  */
 #ifndef HEARSAY_CLI_SUMMARY_H
 #define HEARSAY_CLI_SUMMARY_H

@@ -4,6 +4,7 @@
 # What the API and the commands say about members that are away, new or restarted. The page draws its verdicts from this:
 # absentees.py PROGRAM [TEST…].
 import json
+import re
 import signal
 import sys
 
@@ -24,6 +25,10 @@ def status(agent, member):
 
 def absent(agent):
     return {reason: sorted(names) for reason, names in json.loads(agent.run("spread", "--format", "json", "deploy"))["absent"].items() if names}
+
+
+def without_times(text):
+    return re.sub(r"[\d.]+ ms", "", text)
 
 
 def send(sender, *others):
@@ -61,6 +66,8 @@ def a_member_that_missed_it_is_named(stage):
     send(n1, n2)
     text = n1.run("spread")
     assert "have not confirmed it: n3." in text and "had 3 members" in text and "all after" not in text and "100 %" not in text, text
+    spread = n1.get("/v1/spread/deploy")
+    assert without_times(spread["summary"]) in without_times(text) and (spread["heard"], spread["expected"]) == (2, 3), spread
     n3.thaw()
     within("n3 has it", lambda: absent(n1) == {})
 
@@ -132,7 +139,27 @@ def a_member_that_has_left_did_not_fail(stage):
     assert "declared dead" not in n4.run("top", "--once") and "failed_peers" not in n4.get("/v1/store")
 
 
+def the_api_has_the_first_line_of_status(stage):
+    def both_say(line):
+        within(line, lambda: n1.call("status").stdout.startswith(f"{line}\n") and n1.get("/v1/problems?all").get("summary") == line)
+        answer = n1.get("/v1/problems?all")
+        assert (answer["problem_count"], answer["worth_a_look"]) == (0, line != "No problems."), answer
+
+    n1, n2 = cluster(stage, 2)
+    both_say("No problems.")
+    n1.register({"name": "web"})
+    n2.register({"name": "Cache"}, {"name": "web", "checks": [{"ttl": "1h"}]})
+    n2.run("service maint", "Cache", "--reason", "repair")
+    both_say("Worth a look: no healthy instance of cache; 1 unhealthy instance of web; 1 instance in maintenance on n2.")
+
+    n2.register(*({"name": "web", "id": f"web-{i}", "checks": [{"ttl": "1h"}]} for i in range(1500)))  # the answer comes in slices
+    both_say("Worth a look: no healthy instance of cache; 1501 unhealthy instances of web; 1 instance in maintenance on n2.")
+
+    n2.stop(signal.SIGKILL)
+    within("a problem takes its place", lambda: (answer := n1.get("/v1/problems?all"))["problem_count"] > 0 and "summary" not in answer)
+
+
 play_side_by_side([restarted_and_new_members_are_not_missing, a_member_that_missed_it_is_named, a_member_that_answers_without_it_is_missing,
                    an_earlier_event_does_not_pass_for_a_large_one, a_restarted_agent_still_counts_a_failed_replica,
                    a_failed_member_without_a_store_is_no_replica, a_member_that_has_left_did_not_fail,
-                   a_member_that_fails_during_the_question_counts_once])
+                   a_member_that_fails_during_the_question_counts_once, the_api_has_the_first_line_of_status])
