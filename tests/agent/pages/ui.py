@@ -104,8 +104,9 @@ def events(tab: Tab, n2: Agent) -> None:
     n2.run("event", "<b>deploy</b>", MARKUP)
     tab.click(f"{TIMELINE} [title='<b>deploy</b>']")
     tab.shows("#spread-section", "<b>deploy</b>: ", "Sent by n2 at", "sent here", "gossip", "Lamport time")
-    within("the sentence and the plot give one time", lambda: (label := re.search(r"all ([\d.]+ ms)", tab.text("#spread-picture")))
-           and f"all after {label[1]}" in tab.text("#spread-word"))
+    within("the sentence and the plot give one time", lambda: (label := re.search(r"all ([\d.]+) ms", tab.text("#spread-picture")))
+           and (told := re.search(r"all after ([\d.]+) ms", tab.text("#spread-word")))
+           and abs(float(label[1]) - float(told[1])) < 0.11)  # C and JavaScript round 0.25 differently
 
 
 def failure(tab: Tab, n1: Agent, n3: Agent) -> None:
@@ -197,7 +198,8 @@ def a_thousand_members(tab: Tab, stage: Stage) -> None:
     tab.counts(".dot.suspect[aria-selected=true]", 1)
     tab.shoot("1000-map")
     tab.press("6")
-    tab.shows("#spread-word", "deploy: 860 of 998 members have received it", "at most 6 hops where the route is known. Missing: ", "No answer from: ")
+    tab.shows("#spread-word", "deploy: 860 of 890 nodes that answered")
+    tab.shows("#spread-nodes", "missing", "no answer")
     tab.counts("[data-node]", 860)
     tab.press("1")
     tab.counts("#member-rows tr", 1000)

@@ -87,19 +87,19 @@ def spread_tells_apart_events_with_one_lamport_time(stage: Stage) -> None:
     assert not tab.errors, tab.errors
 
 
-def a_frozen_member_is_missing_until_it_returns(stage: Stage) -> None:
+def a_frozen_member_is_unconfirmed_until_it_returns(stage: Stage) -> None:
     n1, n2, n3, *_ = cluster(stage, 5)
     tab = page(stage, n1, "spread")
     n3.freeze()
     tab.shows("[data-event=member-failed] .diagnosis", "n3")
     n2.run("event", "deploy")
-    tab.shows("#spread-word.suspect", "4 of 5 members", "Missing: n3 (failed).")
-    tab.shows("#spread-nodes tr:first-child", "n3", "missing")
+    tab.shows("#spread-word.suspect", "4 of 4 nodes that answered", "had 5 members", "Failed, so they have not confirmed it: n3.")
+    tab.shows("#spread-nodes tr:first-child", "n3", "not confirmed")
     assert not re.search(r"\ball\b", tab.text("#spread-word, #spread-picture"))
     tab.shoot("missing")
 
     n3.thaw()
-    tab.shows("#spread-word.alive", "5 of 5 members", "all after")
+    tab.shows("#spread-word.alive", "5 of 5 nodes", "all after")
     tab.counts(f"{TIMELINE} .diagnosis", 0)
     assert "This began" not in tab.text(TIMELINE)
     assert not tab.errors, tab.errors
@@ -149,5 +149,5 @@ def the_failure_of_its_services_ends_too(stage: Stage) -> None:
 
 
 need("chromium")
-play([spread_shows_the_clicked_event, spread_tells_apart_events_with_one_lamport_time, a_frozen_member_is_missing_until_it_returns,
+play([spread_shows_the_clicked_event, spread_tells_apart_events_with_one_lamport_time, a_frozen_member_is_unconfirmed_until_it_returns,
       the_timeline_goes_on_after_a_restart, the_failure_of_its_services_ends_too])

@@ -58,7 +58,7 @@ BEGIN {
     }
     printf("{\"name\":\"deploy\",\"ltime\":12,\"began_ms\":%d000,\"origin\":\"api-1\",\"members\":%d,\"answered\":%d,\"heard\":%d,\"hops\":6,\"half_ms\":%.3f,\"most_ms\":38.2,\"all_ms\":null,\"moved_ms\":0.412,\n\"absent\":{\"missing\":[", now - 40, n, n - silent, heard, after[int((n - silent + 1) / 2) - 1]) >file
     for (i = heard + 1; i <= n; i++) printf("%s\"%s-%d\"", i == heard + 1 ? "" : i == n - silent + 1 ? "],\"silent\":[" : ",", role[i % 4], i % n) >file
-    printf("]},\n\"nodes\":[") >file
+    printf("]},\"expected\":%d,\"summary\":\"%d of %d nodes that answered have received it.\",\n\"nodes\":[", n, heard, n - silent) >file
     for (i = 0; i < heard; i++) {
         printf("%s\n{\"name\":\"%s-%d\",\"after_ms\":%.3f,\"hops\":%s,\"how\":\"%s\",\"from\":%s}", i ? "," : "", role[(i + 1) % 4], i + 1, after[i], i % 211 == 210 ? "null" : hop[i], i == 0 ? "ours" : i >= heard - 3 ? "exchange" : "rumour", i == 0 ? "null" : sprintf("\"%s-%d\"", role[(teller[i] + 1) % 4], teller[i] + 1)) >file
     }

@@ -64,6 +64,8 @@ def changing_the_token(stage: Stage) -> None:
         within("the page has looked at the prefix", lambda: len(requests(tab, "/v1/token")) > asked)
     tab.click("#keys-refusal .chips :last-child")
     tab.shows("#keys", "config/web/root")
+    tab.js("location.hash = '#store?key=app/port'")
+    tab.shows("#keys-refusal, #value-box", "Enter a prefix", "app/port 5432")
     tab.js("location.hash = '#store?prefix=app/&key=vault/key'")
     tab.shows("#keys", "app/port")
     tab.shows("#value-note", "lacks the right 'read:vault/key'")

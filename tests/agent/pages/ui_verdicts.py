@@ -25,7 +25,7 @@ def spread_follows_the_newest_event(tab, n2, n4):
     tab.shows("#spread-word.alive", "deploy: 4 of 4")
     n4.freeze()
     n2.run("event", "deploy", "v2")
-    tab.shows("#spread-word.suspect", "deploy: 3 of 4", "Missing: n4 (failed)")
+    tab.shows("#spread-word.suspect", "deploy: 3 of 3 nodes that answered", "Failed, so they have not confirmed it: n4.")
 
     tab.click("#spread-events tr:nth-child(2) button")
     tab.shows("#spread-newer", "A newer event has arrived: deploy")

@@ -41,10 +41,12 @@ export function go(changes, isReplacing = false) {
 // Upper case makes "ß" equal to "ss". The dot is what remains of the Turkish "İ".
 const folded = (text) => text.normalize().toLowerCase().replaceAll("i\u0307", "i").toUpperCase();
 
-// Does the text contain every term of the search?
-export function isFound(text) {
-  const all = place.q && folded(text);
-  return folded(place.q).split(/\s+/).every((term) => all.includes(term));
+// Does the item contain every term of the search? A term such as role=web must be a whole tag, as in `hearsay members --tag`.
+export function isFound(text, tags = []) {
+  if (!place.q) return true;
+  const q = folded(place.q), plain = folded(text), labels = tags.map(folded);
+  const isInTag = (term, tag) => (/.=./.test(term) ? tag.split(/\s/)[0] === term && q.includes(tag) : tag.includes(term));
+  return q.split(/\s+/).every((term) => plain.includes(term) || labels.some((tag) => isInTag(term, tag)));
 }
 
 // A text box for a field. What is typed in one go is one step of the history.

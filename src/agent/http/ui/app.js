@@ -7,7 +7,7 @@ import { needingRight, read, repeat } from "./ask.js";
 import { refreshDetail, showDetail } from "./detail.js";
 import { agentTime, at, bytes, chips, endpoint, facts, loaded, make, patch, setAgentTime, short, sparkline, statusOf, troubles } from "./draw.js";
 import { noteMembers, noteProblems, refreshEarlier, refreshRecent } from "./history.js";
-import { refreshKeys, saveValue, showKeys, wantMoreKeys } from "./keys.js";
+import { forgetOutdatedKeys, refreshKeys, saveValue, showKeys, wantMoreKeys } from "./keys.js";
 import { showMap, showWord, startMap } from "./map.js";
 import { isMemberFound, moveFocus, showMembers } from "./members.js";
 import { noteAnswer, noteSilence, refreshProblems } from "./problems.js";
@@ -18,8 +18,8 @@ import { inShort, isApart, showStore } from "./store.js";
 import { showDiagnoses, showTimeline } from "./timeline.js";
 import { startToken } from "./token.js";
 
-const STATUSES = ["failed", "suspect", "leaving", "alive", "left"];
-const state = { members: [], problems: null, statements: 0, store: null }; // an agent lists at least itself, so no members means no answer yet
+const STATUSES = ["failed", "missing", "suspect", "leaving", "alive", "left"];
+const state = { members: [], missing: [], problems: null, isReady: false, statements: 0, store: null }; // an agent lists at least itself, so no members means no answer yet
 const FEW = 16; // so many members leave room for the map below them
 const HISTORY = 90;
 const history = { in: [], out: [], rumours: [], repairs: [] };
@@ -36,18 +36,18 @@ const update = {
   problems: repeat(refreshTroubles, 2000),
   detail: repeat(() => refreshDetail(state.members), 2000),
   services: repeat(refreshServices, 3000),
-  keys: repeat(async () => place.view === "store" && state.store && refreshKeys(state.store.store), 2000),
-  spread: repeat(async () => place.view === "spread" && refreshSpreads(), 3000),
+  keys: repeat(async () => state.store && (place.view === "store" ? refreshKeys : forgetOutdatedKeys)(state.store.store), 2000),
+  spread: repeat(refreshSpreads, 3000),
 };
 
 // ---- members
 
-function showCounts() {
+function showCounts(all) {
   const counts = new Map();
-  for (const m of state.members) counts.set(m.status, (counts.get(m.status) ?? 0) + 1);
+  for (const m of all) counts.set(m.status, (counts.get(m.status) ?? 0) + 1);
   const kinds = STATUSES.map((status) => [status, counts.get(status) ?? 0]);
   at("tile-alive").textContent = short(counts.get("alive") ?? 0);
-  at("tile-all").textContent = `alive of ${state.members.length}`;
+  at("tile-all").textContent = `alive of ${all.length}`;
   at("tile-bar").replaceChildren(...kinds.toReversed().filter(([, count]) => count > 0).map(([status, count]) => {
     const part = make("span", status);
     part.style.flexGrow = count;
@@ -61,15 +61,16 @@ function show() {
   showTimeline();
   showSpread(state.members);
   if (state.members.length === 0) return;
-  const found = state.members.filter(isMemberFound);
+  const all = [...state.members, ...state.missing.filter(({ name }) => !state.members.some((m) => m.name === name))];
+  const found = all.filter(isMemberFound);
   const shown = found.filter((m) => !place.status || m.status === place.status);
   chips(at("counts"), "status", STATUSES, found.map((m) => m.status));
-  at("alone").hidden = state.members.length !== 1;
+  at("alone").hidden = all.length !== 1;
   at("alone-how").textContent = `hearsay agent --join ${state.members.length === 1 ? endpoint(state.members[0]) : ""}`;
-  showCounts();
-  showMembers(shown, state.members, place.member);
-  showMap(shown, place.member);
-  showDetail(state.members);
+  showCounts(all);
+  showMembers(shown, all, place.member);
+  showMap(shown.filter((m) => m.status !== "missing"), place.member);
+  showDetail(all);
   showDiagnoses(state.members);
   update.detail();
 }
@@ -117,7 +118,7 @@ function remember(s) {
 }
 
 async function refreshTroubles() {
-  const causes = () => JSON.stringify([...troubles].map(([name, one]) => [name, one.cause])), known = causes();
+  const causes = () => JSON.stringify([[...troubles].map(([name, one]) => [name, one.cause]), state.missing.map((m) => m.name)]), known = causes();
   Object.assign(state, await refreshProblems(state.members));
   noteProblems(state.problems);
   showHealth();
@@ -127,8 +128,7 @@ async function refreshTroubles() {
 // Needs both the status and the problems.
 function showHealth() {
   if (before === null || state.problems === null || document.body.classList.contains("is-stale")) return;
-  const isReady = !state.problems.some((problem) => problem.blocks_readiness && problem.nodes?.includes(before.name) !== false);
-  const fault = [!isReady && "not ready", troubles.get(before.name)?.cause, before.health_score > 0 && `score ${before.health_score}`].find(Boolean);
+  const fault = [!state.isReady && "not ready", troubles.get(before.name)?.cause, before.health_score > 0 && `score ${before.health_score}`].find(Boolean);
   at("tile-health").textContent = fault ?? (isApart() ? "ready" : "healthy");
   at("tile-health").className = `value ${fault ? "suspect" : ""}${fault || isApart() ? "" : "alive"}`;
   if (state.store) refreshStore(state.store);

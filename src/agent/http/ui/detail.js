@@ -27,6 +27,7 @@ function open(name) {
 export function showDetail(members) {
   if (shown !== place.member) open(place.member);
   const m = members.find((one) => one.name === shown), since = m && sinceOf(m);
+  if (m?.status === "missing") patch(at("diagnosis"), advice(troubles.get(m.name)?.remedy ?? ""));
   facts(at("facts"), !m ? { status: "not a member" } : {
     status: make("span", `status ${m.status}`, m.status), since: `${moment(since.ms)}${since.isBound ? " or earlier" : ""}`,
     "estimated round trip": m.self ? "this node" : milliseconds(m.rtt_ms), health: healthOf(m),

@@ -128,7 +128,7 @@ export function bytes(n) {
 export const short = (n) => (n >= 10000 ? `${(n / 1000).toFixed(n >= 100000 ? 0 : 1)}k` : n >= 10 || Number.isInteger(n) ? String(Math.round(n)) : n.toFixed(1));
 export const milliseconds = (ms) => (ms === undefined ? "" : ms < 0.005 ? "0 ms" : ms < 1 ? `${ms.toFixed(2)} ms` : ms < 10 ? `${ms.toFixed(1)} ms` : `${Math.round(ms)} ms`);
 export const brief = (ms) => `${Number(ms.toPrecision(2))} ms`; /* of round numbers */
-export const endpoint = (m) => (m.addr.includes(":") ? `[${m.addr}]:${m.port}` : `${m.addr}:${m.port}`);
+export const endpoint = (m) => (!m.addr ? "" : m.addr.includes(":") ? `[${m.addr}]:${m.port}` : `${m.addr}:${m.port}`);
 // What the member says of itself, as long as it is known.
 // The worst open incident or problem of each member, by name. problems.js fills it in.
 export const troubles = new Map();

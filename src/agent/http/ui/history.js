@@ -83,6 +83,7 @@ function join() {
 
 // Since when the member has its status. The agent itself knows nothing from before it met the others, so the time may only be a bound.
 export function sinceOf(member) {
+  if (member.status === "missing") return { ms: member.since_ms, isBound: true };
   if (member.self || self === null) return { ms: member.since_ms, isBound: false };
   const isFromMeeting = member.status === "alive" && member.since_ms - Math.min(eldestSince, joinedAt) < MEETING_MS;
   if (!isFromMeeting && !isAtArrival(member.since_ms)) return { ms: member.since_ms, isBound: false };

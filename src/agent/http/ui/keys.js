@@ -8,7 +8,8 @@ import { read, readRights, refusalOf, unless } from "./ask.js";
 import { age, at, bytes, keepFocus, link, make, moment, noteNoMatch, patch, prose } from "./draw.js";
 import { token } from "./token.js";
 
-const PAGE = 100, SHOWN = 65536, SERVICES = "_service/";
+const PAGE = 100, SHOWN = 65536;
+const INTERNAL = { "_service/": "services", "_counter/": "counters", "_gauge/": "gauges" }; // by the prefix of their entries
 const MARKS = { "utf-8": [0xef, 0xbb, 0xbf], "utf-16le": [0xff, 0xfe], "utf-16be": [0xfe, 0xff] };
 // Each has what was asked, and the store's newest change at that time; then the answer or the error.
 let listed = {}, opened = {}, pages = 1, shownKey = "";
@@ -21,6 +22,8 @@ const inPath = (data) => Array.from(data, (byte) => `%${byte.toString(16).padSta
 const nameOf = (entry) => inPath(bytesOf(entry)).replace(/%[2-7]./g, (code) => /[\w./-]/.exec(decodeURIComponent(code))?.[0] ?? code);
 const keyInQuery = () => place.key.replace(/[^\w./%-]/gu, encodeURIComponent);
 const asBytes = (encoded) => encoded.replace(/%([\da-f]{2})/gi, (_, code) => String.fromCharCode(parseInt(code, 16)));
+const chosenKey = () => readable(Uint8Array.from(asBytes(keyInQuery()), (c) => c.charCodeAt(0))).text;
+const isStale = () => document.body.classList.contains("is-stale");
 const writerOf = (entry) => entry.writer ?? "a former member";
 
 // The text, and its form unless that is plain UTF-8.
@@ -63,7 +66,7 @@ const searchOf = () => JSON.stringify([place.prefix, place.q, token(), scopes]);
 const choiceOf = () => JSON.stringify([place.key, token(), scopes]);
 
 function showList(count) {
-  const { entries = [], more, hasHidden, warning, error, asked } = listed.asked === searchOf() ? listed : {}, focused = document.activeElement;
+  const { entries = [], more, hidden = [], warning, error, asked } = listed.asked === searchOf() ? listed : {}, focused = document.activeElement;
   const isEmpty = asked !== undefined && !error && entries.length === 0;
   patch(at("keys"), entries.map(rowOf));
   at("keys-more").hidden = !more;
@@ -71,23 +74,26 @@ function showList(count) {
 
   patch(at("keys-refusal"), !mayList() ? scopesInWords() : error?.status === 403 ? refusalOf("keys", error) : []);
   at("keys-warning").textContent = error && error.status !== 403 ? `The search failed: ${error.message}.` : warning ?? "";
-  at("keys-none").textContent = !mayList() ? "" : asked === undefined ? "Reading the keys …" : !isEmpty || place.q.trim() ? "" : place.prefix ? "No key has this prefix." : "No keys yet.";
+  at("keys-none").textContent = !mayList() ? "" : asked === undefined ? (isStale() ? "The agent does not answer, so the keys are unknown." : "Reading the keys …")
+    : !isEmpty || place.q.trim() ? "" : place.prefix ? "No key has this prefix." : hidden.length > 0 ? "No keys of your own yet." : "No keys yet.";
   noteNoMatch("keys-no-match", place.prefix ? `key with the prefix “${place.prefix}”` : "key", isEmpty);
-  at("keys-hidden").textContent = hasHidden ? `The store's ${count} entries include those of services. The prefix ${SERVICES} lists them.` : "";
+  const kinds = new Intl.ListFormat("en-GB").format(hidden.map((prefix) => INTERNAL[prefix])), prefixes = new Intl.ListFormat("en-GB", { type: "disjunction" }).format(hidden);
+  at("keys-hidden").textContent = hidden.length > 0 ? `The store's ${count} entries include those of ${kinds}. The prefix ${prefixes} lists them.` : "";
 }
 
 function noteOn({ asked, entry, error }) {
   if (!place.key) return "Choose a key to see its value.";
-  if (!mayOpen()) return `Cannot read the value: this token lacks the right 'read:${place.key}'.`;
-  if (asked === undefined) return document.body.classList.contains("is-stale") ? "The agent does not answer, so the value is unknown." : "Reading the value …";
+  if (!mayOpen()) return `Cannot read the value: this token lacks the right 'read:${chosenKey()}'.`;
+  if (asked === undefined) return isStale() ? "The agent does not answer, so the value is unknown." : "Reading the value …";
   if (error) return `Cannot read the value: ${error.message}.`;
   if (!entry) return "This key does not exist. It may have been deleted or have expired.";
   return `Written by ${writerOf(entry)} at ${moment(entry.written_ms)}.${entry.size > SHOWN ? ` These are the first ${bytes(SHOWN)} of ${bytes(entry.size)}.` : ""}`;
 }
 
 function showValue() {
-  const known = opened.asked === choiceOf() ? opened : {}, entry = known.entry ?? listed.entries?.find((one) => nameOf(one) === place.key);
-  patch(at("value-title"), [entry ? readable(bytesOf(entry)).text : place.key || "Value"]);
+  const known = opened.asked === choiceOf() ? opened : {};
+  at("value-box").hidden = !place.key && at("keys-refusal").hasChildNodes();
+  patch(at("value-title"), [chosenKey() || "Value"]);
   patch(at("value-form"), [labelOf(known.value?.form)]);
   patch(at("value"), [known.value?.text ?? ""]);
   at("value").hidden = !known.value;
@@ -116,22 +122,25 @@ export function showKeys(store) {
 
 // ---- asking
 
-// Entries of services would bury the other keys, so they are listed only for those who ask for them.
-const isHidden = (entry) => entry.key?.startsWith(SERVICES) && !place.prefix && !place.q.includes("_serv");
+// Such entries would bury the user's keys, so they are listed only for those who ask for them. Returns the prefix that hides the key.
+const hiderOf = (key) => Object.keys(INTERNAL).find((prefix) => key?.startsWith(prefix) && !place.prefix && !place.q.includes(prefix.slice(0, 5)));
 
 // The agent searches a limited number of keys for each request, and says where to go on.
 async function list() {
   const wanted = searchOf(), entries = [], path = `/v1/kv/?key=${encodeURIComponent(place.prefix)}&keys&partial&limit=${PAGE}&match=${encodeURIComponent(place.q)}`;
-  let answer = { more: true }, hasHidden = false;
+  const hiders = new Set();
+  let answer = { more: true };
   for (let after = ""; entries.length < pages * PAGE && wanted === searchOf();) {
     answer = await read(path + after);
-    entries.push(...answer.entries.filter((entry) => !isHidden(entry)).map((entry) => ({ ...entry, read_ms: Date.now() })));
-    hasHidden ||= answer.entries.some(isHidden);
+    entries.push(...answer.entries.filter((entry) => !hiderOf(entry.key)).map((entry) => ({ ...entry, read_ms: Date.now() })));
+    for (const { key } of answer.entries) hiders.add(hiderOf(key));
     if (!answer.more) break;
     const next = answer.next ? atob(answer.next) : String.fromCharCode(...bytesOf(answer.entries.at(-1)));
-    after = `&after_base64=${encodeURIComponent(btoa(isHidden({ key: next }) && next < `${SERVICES}\xff` ? `${SERVICES}\xff` : next))}`;
+    const end = hiderOf(next) ? `${hiderOf(next)}\xff` : "";
+    after = `&after_base64=${encodeURIComponent(btoa(next < end ? end : next))}`;
   }
-  return wanted === searchOf() ? { entries, hasHidden, more: answer.more, warning: answer.warning } : { asked: undefined };
+  const hidden = Object.keys(INTERNAL).filter((prefix) => hiders.has(prefix));
+  return wanted === searchOf() ? { entries, hidden, more: answer.more, warning: answer.warning } : { asked: undefined };
 }
 
 async function open() {
@@ -154,6 +163,11 @@ export async function refreshKeys(store) {
   const isUnchanged = opened.asked === choiceOf() && mayList() && listed.entries?.some((one) => nameOf(one) === place.key && one.version === opened.entry?.version);
   if (place.key && mayOpen() && !isUnchanged) opened = await renew(opened, choiceOf(), store.change, open);
   showKeys(store);
+}
+
+// Nothing is read while another view is open. Should the agent fall silent then, older keys must not pass for its last state.
+export function forgetOutdatedKeys(store) {
+  if (listed.change !== `${store.change} ${pages}`) [listed, opened] = [{}, {}];
 }
 
 export function wantMoreKeys() {

@@ -6,7 +6,7 @@ import { isFound, place } from "./address.js";
 import { age, at, endpoint, focusRow, healthOf, keepFocus, link, make, milliseconds, noteNoMatch, patch, tagsOf, troubles } from "./draw.js";
 import { sinceOf } from "./history.js";
 
-const ORDER = ["failed", "suspect", "leaving", "alive", "left", "none"];
+const ORDER = ["failed", "missing", "suspect", "leaving", "alive", "left", "none"];
 const ROWS_MOST = 1000; // a browser needs seconds to lay out ten times as many
 const SEVERITIES = ["critical", "warning", "note"];
 
@@ -36,7 +36,7 @@ function compare(a, b) {
   return (isDescending ? -order : order) || natural.compare(a.name, b.name);
 }
 
-export const isMemberFound = (m) => !place.q || isFound([m.name, m.self ? "this node" : "", m.status, healthOf(m).textContent, endpoint(m), ...tagsOf(m)].join(" "));
+export const isMemberFound = (m) => !place.q || isFound([m.name, m.self ? "this node" : "", m.status, healthOf(m).textContent, endpoint(m)].join(" "), tagsOf(m));
 
 function ageOf(m) {
   const { ms, isBound } = sinceOf(m);

@@ -62,19 +62,25 @@ function noteTroubles(incidents, problems, silent) {
   }
 }
 
-// Returns all problems, and the number of statements that the page makes of them.
+// After all agents have restarted, a member that has stayed away is on no list of members. Only its incident names it.
+const missingOf = (incidents) => incidents.filter((one) => one.cause === "member-missing")
+  .flatMap(({ members, since_ms }) => members.map((name) => ({ name, status: "missing", since_ms })));
+
+// Returns all problems, the agent's readiness, the number of problems that `hearsay status` counts, and the missing members.
 export async function refreshProblems(members) {
-  const { problems, incidents = [], silent = [], omitted } = await read(`/v1/problems${document.hidden ? "" : "?all"}`); // a hidden tab does not ask the cluster
+  const answer = await read(`/v1/problems${document.hidden ? "" : "?all"}`); // a hidden tab does not ask the cluster, so it gets no summary
+  const { problems, incidents = [], silent = [], omitted, problem_count: count = problems.length, summary, worth_a_look: isWorthALook } = answer;
   const [rest, unheard] = [problems, silent].map((list) => list.filter((one) => one.incident === undefined));
   const notes = [...(omitted > 0 ? [`${omitted} more problems are not shown.`] : []), ...(unheard.length > 0 ? [silenceOf(unheard)] : [])];
   const shown = [...incidents, ...rest].toSorted((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
-  const count = shown.filter((one) => one.severity !== "note").length, worst = count > 0 ? shown[0].severity : "none";
+  const worst = shown[0]?.severity === "critical" ? "critical" : count > 0 || isWorthALook ? "warning" : "none";
   noteTroubles(incidents, rest, unheard);
-  patch(at("problem-count"), [`${count || "no"} ${count === 1 ? "problem" : "problems"}`]);
-  at("problem-count").className = `badge ${{ critical: "bad", warning: "warn", none: unheard.length > 0 ? "" : "good" }[worst]}`;
-  at("problems").hidden = shown.length + notes.length === 0;
+  patch(at("problem-count"), [isWorthALook ? "worth a look" : `${count || "no"} ${count === 1 ? "problem" : "problems"}`]);
+  at("problem-count").className = `badge ${{ critical: "bad", warning: "warn", none: summary ? "good" : "" }[worst]}`;
+  at("problems").hidden = shown.length + notes.length === 0 && !isWorthALook;
   at("problems").className = `notice ${worst}`;
-  patch(at("problems"), [...shown.map((one) => (one.cause ? lineOfIncident(one, members) : lineOf(one, members))),
+  patch(at("problems"), [isWorthALook ? make("li", "summary", make("strong", "", ...prose(summary))) : null,
+    ...shown.map((one) => (one.cause ? lineOfIncident(one, members) : lineOf(one, members))),
     ...notes.map((note) => make("li", "", make("span", "status none", "unknown"), make("span", "", ...prose(note))))]);
-  return { problems, statements: count };
+  return { problems, isReady: answer.ready, statements: count, missing: missingOf(incidents) };
 }

@@ -9,7 +9,7 @@ import { at, chips, endpoint, link, loaded, make, milliseconds, noteNoMatch, pat
 const HEALTHS = ["unhealthy", "warning", "healthy"], STATES = ["failed", "critical", "maintenance", "warning", "passing"];
 const NAMES_MOST = 1000, INSTANCES_MOST = 200, TROUBLES_MOST = 3, WARNED_MOST = 20;
 let all = [], troubles = new Map(), opened = { name: "", instances: [] };
-let warned = { index: null, instances: [] };
+let troublesIndex = null;
 let catalog = { index: null, byName: new Map() }; // all instances, which only a search needs
 
 // Counts, filters and colours all come from these.
@@ -38,9 +38,9 @@ const endpointOf = (one) => endpoint({ addr: one.address, port: one.port });
 // "healthy" must not find "unhealthy", so the words of the chips count only as whole terms, and for the whole service.
 const healthsSought = () => place.q.toLowerCase().split(/\s+/).filter((term) => HEALTHS.includes(term));
 const isHealthFound = (service) => healthsSought().every((term) => term === healthOf(service) || (term === "warning" && service.warning > 0));
-const isTextFound = (text) => isFound([text, ...healthsSought()].join(" "));
+const isTextFound = (text, tags) => isFound([text, ...healthsSought()].join(" "), tags);
 
-const isInstanceFound = (one) => isTextFound([one.name, one.id, one.node, endpointOf(one), wordOf(stateOf(one)), one.standby ? "standby" : "", reasonOf(one), ...otherReasonsOf(one), ...labelsOf(one)].join(" "));
+const isInstanceFound = (one) => isTextFound([one.name, one.id, one.node, endpointOf(one), wordOf(stateOf(one)), one.standby ? "standby" : "", reasonOf(one), ...otherReasonsOf(one)].join(" "), labelsOf(one));
 const isNameFound = (service) => isTextFound(service.name);
 const instancesFound = (service) => (catalog.byName.get(service.name) ?? []).filter(isInstanceFound);
 
@@ -63,7 +63,7 @@ function matchOf(one) {
 
 function nameRow(service) {
   const isOpen = service.name === place.service, isByName = isNameFound(service);
-  const found = isOpen ? [] : isByName ? troubles.get(service.name) ?? [] : worstFirst(instancesFound(service));
+  const found = isOpen && opened.name === service.name ? [] : isByName ? troubles.get(service.name) ?? [] : worstFirst(instancesFound(service));
   const button = link(service.name, { service: isOpen ? "" : service.name, state: "" });
   button.setAttribute("aria-expanded", String(isOpen));
   const row = make("tr", "", make("td", "name", button), make("td", "", make("span", `status ${colourOf(service)}`, `${service.healthy} of ${service.instances}`)),
@@ -115,23 +115,32 @@ function showTile() {
 export const readServices = async (rest) => (await read(`/v1/services${rest}`).catch(unless(501)))?.services ?? null;
 
 // An instance with a warning counts as healthy, so each such service needs a request of its own.
-async function refreshWarned({ index, services }) {
-  if (warned.index === index) return;
+async function readTroubles(services) {
   const lists = await Promise.all(services.filter((one) => one.warning > 0).slice(0, WARNED_MOST).map((one) => readServices(`/${one.name}`)));
-  warned = { index, instances: lists.flat().filter((one) => one.healthy && one.state === "warning") };
+  const warned = lists.flat().filter((one) => one.healthy && one.state === "warning");
+  const unhealthy = services.some((one) => one.healthy < one.instances) ? await readServices("?unhealthy") : [];
+  return Map.groupBy(worstFirst([...unhealthy, ...warned]), nameOf);
+}
+
+// The agent may fall silent at any time, and the page must then show one state. So the reasons are renewed with the counts in every view,
+// and nothing is kept until all has arrived.
+async function readAll(name, q) {
+  const { services = null, index } = await read("/v1/services").catch(unless(501)) ?? {};
+  if (services === null) {
+    all = null;
+    return;
+  }
+
+  const newTroubles = index === troublesIndex ? troubles : await readTroubles(services);
+  const instances = services.some((one) => one.name === name) ? await readServices(`/${name}`) : [];
+  if (catalog.index !== index) catalog = q ? { index, byName: Map.groupBy(await readServices("?instances"), nameOf) } : { index: null, byName: new Map() };
+  [all, troubles, troublesIndex, opened] = [services, newTroubles, index, { name, instances }];
 }
 
 export async function refreshServices() {
-  const names = await read("/v1/services").catch(unless(501));
-  all = names?.services ?? null;
-  showTile();
   const name = place.service, isFresh = name !== opened.name;
-  if (all !== null && place.view === "services") {
-    await refreshWarned(names);
-    troubles = Map.groupBy(worstFirst([...await readServices("?unhealthy"), ...warned.instances]), nameOf);
-    opened = { name, instances: all.some((one) => one.name === name) ? await readServices(`/${name}`) : [] };
-    if (place.q && catalog.index !== names.index) catalog = { index: names.index, byName: Map.groupBy(await readServices("?instances"), nameOf) };
-  }
+  await readAll(name, place.view === "services" && place.q);
+  showTile();
   loaded("services");
   showServices();
   if (isFresh && name) at("instances")?.scrollIntoView({ block: "nearest" });

@@ -5,23 +5,17 @@
 
 import { isFound, place } from "./address.js";
 import { read } from "./ask.js";
-import { age, at, clock, link, loaded, make, milliseconds, noteNoMatch, patch, prose, some, svg } from "./draw.js";
+import { age, at, clock, link, loaded, make, milliseconds, noteNoMatch, patch, prose, svg } from "./draw.js";
 import { past } from "./history.js";
 
 const CURVE = 170, BAND = 46, LEFT = 56, RIGHT = 60;
 const WAYS = { ours: "sent here", rumour: "gossip", exchange: "state sync" };
 const CROWD = 40; // so many dots have no names
-const ROWS_MOST = 1000, NAMED_MOST = 10, FIRST_PAUSE_MS = 2000;
+const ROWS_MOST = 1000, FIRST_PAUSE_MS = 2000;
 const FOLLOW_MS = 3000; // in a stream of events, each one that the page follows costs the cluster a query
-// Why a member has not confirmed the event, by the agent's word for it. Only the first three count against the event.
-const REASONS = {
-  missing: { counts: true, row: "missing", words: "Missing" },
-  failed: { counts: true, row: "missing (failed)", words: "Missing" },
-  silent: { counts: true, row: "no answer", words: "No answer from" },
-  restarted: { row: "restarted since, cannot tell", words: "Restarted since, so they cannot tell" },
-  unknown: { row: "cannot tell", words: "No record of it, perhaps because they restarted or joined later" },
-  joined: { row: "joined later", words: "Joined later" },
-};
+// Why a member has not confirmed the event, by the agent's word for it.
+const REASONS = { missing: "missing", failed: "failed, so not confirmed", silent: "no answer", restarted: "restarted since, cannot tell", joined: "joined later", unknown: "cannot tell" };
+const AWAITED = ["missing", "failed", "silent"];
 let width = 900, events = [], members = [], newest = null, drawn = {}, isAsking = false;
 let trace = {}; // of one event: the answer or the error, and when to ask again
 
@@ -68,25 +62,10 @@ function showEvents() {
   at("spread-list").hidden = events.length === 0;
 }
 
-// ---- who has it
+// ---- who has it. The agent judges that, as it does for `hearsay spread`.
 
-// Members may have come, gone or returned since the answer. One that has failed may still get the event when it returns.
-function absentOf(answer) {
-  const receivers = new Set(answer.nodes.map((node) => node.name)), order = Object.keys(REASONS);
-  const told = new Map(Object.entries(answer.absent ?? {}).flatMap(([reason, names]) => names.map((name) => [name, reason])));
-  return members.filter((m) => m.status !== "left" && !receivers.has(m.name)).map(({ name, status }) => {
-    const reason = told.get(name) ?? (answer.absent ? "joined" : "missing");
-    return { name, reason: !REASONS[reason].counts ? reason : status === "failed" ? "failed" : reason === "failed" ? "silent" : reason };
-  }).sort((a, b) => order.indexOf(a.reason) - order.indexOf(b.reason));
-}
-
-const missingOf = (answer) => absentOf(answer).filter(({ reason }) => REASONS[reason].counts);
-
-// The answer, with figures for the whole cluster.
-function completed(answer) {
-  const missing = missingOf(answer), all = answer.heard + missing.length, timeOf = (count) => answer.nodes[count - 1]?.after_ms ?? null;
-  return { ...answer, absent: absentOf(answer), missing, all, half_ms: timeOf(Math.ceil(all / 2)), all_ms: timeOf(all) };
-}
+const absentOf = (answer, reasons = Object.keys(REASONS)) => reasons.flatMap((reason) => (answer.absent[reason] ?? []).map((name) => ({ name, reason })));
+const isComplete = (answer) => answer.heard === answer.expected;
 
 // ---- the picture
 
@@ -101,14 +80,14 @@ function ticks(most, bottom) {
 }
 
 function curve(s, x) {
-  const all = Math.max(s.all, 1), y = (count) => 12 + (CURVE - 12) * (1 - count / all);
+  const all = Math.max(s.expected, 1), y = (count) => 12 + (CURVE - 12) * (1 - count / all);
   let line = `M${LEFT},${y(0)}`;
   for (const [i, node] of s.nodes.entries()) line += `H${x(node.after_ms).toFixed(1)}V${y(i + 1).toFixed(1)}`;
   line += `H${width - RIGHT}`;
-  const marks = [["half", s.half_ms], ["all", s.all_ms]].filter(([, ms]) => ms !== null).map(([word, ms]) => {
-    const up = y(word === "half" ? all / 2 : all);
+  const marks = [["half", s.half_ms], ["all", isComplete(s) ? s.all_ms : null]].filter(([, ms]) => ms !== null).map(([word, ms]) => {
+    const up = y(s.nodes.filter((node) => node.after_ms <= ms).length);
     return svg("g", {}, svg("circle", { cx: x(ms), cy: up, r: 4, class: "dot mark" }),
-      svg("text", { x: Math.min(x(ms) + 8, width - 84), y: up + 14, class: "label strong" }, `${word} ${milliseconds(ms)}`));
+      svg("text", { x: Math.min(x(ms) + 8, width - 84), y: up + 14, class: "label strong" }, `${word} ${ms.toFixed(1)} ms`));
   });
   return [...[0, 50, 100].flatMap((share) => [svg("line", { x1: LEFT, x2: width - RIGHT, y1: y(all * share / 100), y2: y(all * share / 100), class: "grid" }),
     svg("text", { x: LEFT - 12, y: y(all * share / 100) + 4, class: "ring-label", "text-anchor": "end" }, `${share} %`)]),
@@ -158,25 +137,12 @@ function showPicture(s) {
 
 // ---- in words
 
-function words(s) {
-  const parts = [`${s.name}: ${s.heard} of ${s.all} members have received it`];
-  const doubt = s.all_ms !== null && s.all_ms <= s.moved_ms ? ` The times may be wrong by ${milliseconds(s.moved_ms)}.` : "";
-  if (s.half_ms !== null) parts.push(`half after ${milliseconds(s.half_ms)}`);
-  if (s.all_ms !== null) parts.push(`all after ${milliseconds(s.all_ms)}`);
-  const proviso = s.nodes.some((node) => node.hops === null) ? " where the route is known" : "";
-  if (s.hops > 0) parts.push(`over at most ${s.hops} ${s.hops === 1 ? "hop" : "hops"}${proviso}`);
-
-  const groups = [...Map.groupBy(s.absent, ({ reason }) => REASONS[reason].words)].map(([title, group]) =>
-    ` ${title}: ${some(group.map(({ name, reason }) => (reason === "failed" ? `${name} (failed)` : name)), group.length, NAMED_MOST)}.`);
-  return `${parts.join(", ")}.${doubt}${groups.join("")}`;
-}
-
 // Green means that this is the newest event, and that all who were members then are known to have it.
-const colourOf = (s, isNewest) => (s.missing.length > 0 ? "suspect" : isNewest && s.absent.every(({ reason }) => reason === "joined") ? "alive" : "");
+const colourOf = (s, isNewest) => (!isComplete(s) ? "suspect" : isNewest && absentOf(s).every(({ reason }) => reason === "joined") ? "alive" : "");
 
 // The absent members come first.
 function showNodes(s) {
-  const rows = [...s.absent.map(({ name, reason }) => [name, "–", "–", "–", REASONS[reason].row]),
+  const rows = [...absentOf(s).map(({ name, reason }) => [name, "–", "–", "–", REASONS[reason]]),
     ...s.nodes.map((node) => [node.name, milliseconds(node.after_ms), String(node.hops ?? "?"), node.from ?? "–", WAYS[node.how] ?? node.how])];
   const found = rows.filter(([name, , , from, how]) => isFound(`${s.name} ${name} ${from} ${how}`));
   patch(at("spread-nodes"), found.slice(0, ROWS_MOST).map(([name, after, hops, from, how]) => make("tr", "", make("td", "name", link(name, { member: name })),
@@ -184,18 +150,16 @@ function showNodes(s) {
   noteNoMatch("spread-nodes-no-match", "member", found.length === 0);
 }
 
-function showAnswer(answer, isNewest) {
+function showAnswer(s, isNewest) {
   const room = at("spread-picture").clientWidth || width;
-  if (drawn.answer === answer && drawn.members === members && drawn.q === place.q && drawn.room === room && drawn.isNewest === isNewest) return;
-  drawn = { answer, members, q: place.q, room, isNewest };
+  if (drawn.answer === s && drawn.q === place.q && drawn.room === room && drawn.isNewest === isNewest) return;
+  drawn = { answer: s, q: place.q, room, isNewest };
   width = room;
 
-  const s = completed(answer);
-  patch(at("spread-word"), prose(words(s)));
+  patch(at("spread-word"), prose(`${s.name}: ${s.summary}`));
   at("spread-word").className = `verdict ${colourOf(s, isNewest)}`;
-  at("spread-note").textContent = `${s.origin === null ? "The sender is unknown, so times count from the first node that received it" : `Sent by ${s.origin}`} at ${clock(s.began_ms)}. `
-    + `Each node reported how long ago it received the event, so clocks do not matter${s.moved_ms > 0 ? `. Some times were adjusted by up to ${milliseconds(s.moved_ms)} to fit the order.` : "."}`
-    + (s.missing.length > 0 ? " A member is missing until it confirms the event." : "");
+  at("spread-note").textContent = `${s.origin === null ? "The sender has not confirmed it, so times count from its first known arrival" : `Sent by ${s.origin}`} at ${clock(s.began_ms)}. `
+    + `Each node reported how long ago it received the event, so clocks do not matter${s.moved_ms > 0 ? `. Some times were adjusted by up to ${milliseconds(s.moved_ms)} to fit the order.` : "."}`;
   showPicture(s);
   showNodes(s);
 }
@@ -205,7 +169,7 @@ export function showSpread(all) {
   if (place.view !== "spread") return;
   showEvents();
 
-  const now = traced(), canJudge = members.length > 0 && (past.startedAt > 0 || !Number(chosen()?.seen));
+  const now = traced(), canJudge = past.startedAt > 0 || !Number(chosen()?.seen);
   const isShown = now.answer !== undefined && canJudge && !isForgotten(now);
   patch(at("spread-warning"), prose(isForgotten(now)
     ? `This agent has forgotten the event ${chosen().event} with Lamport time ${chosen().ltime}. It remembers only recent events, and none from before its start. Another agent may still trace it.`
@@ -218,13 +182,15 @@ export function showSpread(all) {
 
 // ---- asking
 
-// Some hear late and some answers are lost, so the page asks again, ever more rarely. A member that returns is asked at once.
+// Some hear late and some answers are lost, so the page asks again, ever more rarely. When such a member's status changes, it asks at once.
+// One that has failed cannot answer until it returns.
 function isDue() {
   if (trace.key !== keyOf(chosen())) trace = { key: keyOf(chosen()), awaited: new Set(), pause: FIRST_PAUSE_MS };
   if (!trace.answer || trace.error) return true;
 
-  const awaited = missingOf(trace.answer).filter(({ reason }) => reason !== "failed").map(({ name }) => name);
-  if (awaited.some((name) => !trace.awaited.has(name))) trace.pause = FIRST_PAUSE_MS;
+  const statuses = new Map(members.map((m) => [m.name, m.status]));
+  const awaited = absentOf(trace.answer, AWAITED).filter(({ name, reason }) => reason !== "failed" || statuses.get(name) !== "failed").map(({ name }) => `${statuses.get(name)} ${name}`);
+  if (awaited.some((one) => !trace.awaited.has(one))) trace.pause = FIRST_PAUSE_MS;
   trace.awaited = new Set(awaited);
   return awaited.length > 0 && Date.now() >= trace.answeredAt + trace.pause;
 }
@@ -248,6 +214,7 @@ async function ask() {
   if (own.key !== keyOf(chosen()) && chosen() && isDue()) await ask(); // another was chosen meanwhile
 }
 
+// The list is read in every view, so that it is not outdated once the agent falls silent.
 export async function refreshSpread() {
   events = await read("/v1/spread/");
   const isListed = events.some((event) => keyOf(addressOf(event)) === keyOf(newest));
@@ -255,5 +222,5 @@ export async function refreshSpread() {
   if (!isListed || !isFresh) newest = events[0] && addressOf(events[0]);
   loaded("spread");
   showSpread(members);
-  if (chosen() && !isAsking && isDue()) ask();
+  if (place.view === "spread" && chosen() && !isAsking && isDue()) ask();
 }

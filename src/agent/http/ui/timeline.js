@@ -53,7 +53,7 @@ function lineOf(event) {
 }
 
 // A search finds a member's events as it finds the member.
-const textOf = (event) => `${lineOf(event).textContent} ${event.member?.addr ? `${endpoint(event.member)} ${tagsOf(event.member).join(" ")}` : ""}`;
+const isEventFound = (event) => isFound(`${lineOf(event).textContent} ${endpoint(event.member ?? {})}`, tagsOf(event.member ?? {}));
 
 // Lines that stay are not touched, so they keep the focus and a screen reader says only the new ones.
 function arrange(list, elements) {
@@ -69,7 +69,7 @@ export function showTimeline() {
   drawn = { events, q: place.q, kind: place.kind };
 
   const kind = Object.hasOwn(KINDS, place.kind) ? KINDS[place.kind] : /./, ofKind = events.filter((event) => kind.test(event.event));
-  const shown = place.q ? ofKind.filter((event) => isFound(textOf(event))) : ofKind;
+  const shown = place.q ? ofKind.filter(isEventFound) : ofKind;
   chips(at("kinds"), "kind", Object.keys(KINDS));
   arrange(at("timeline-lines"), withDates(shown.slice(-SHOWN).reverse().map(lineOf)));
   at("quiet").textContent = ofKind.length > 0 ? "" : events.length > 0 ? "No such events." : "No events yet.";
