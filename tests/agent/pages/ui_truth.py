@@ -70,7 +70,7 @@ def a_member_that_dies_after_an_event_is_not_missing(stage):
 
 def the_top_has_the_first_line_of_status(stage):
     n1, n2 = cluster(stage, "web", "cache")
-    n2.register({"name": "cache", "checks": TTL})
+    n2.register({"name": "cache"})
     tab = page(stage, n1, "timeline?kind=failures")
     tab.shows("#problem-count.good", "no problems")
 
@@ -78,6 +78,18 @@ def the_top_has_the_first_line_of_status(stage):
     tab.shows("#problems", "Worth a look: no healthy instance of cache")
     assert tab.text("#problems") == n1.run("status").splitlines()[0] and tab.text("#problem-count.warn") == "worth a look"
     tab.shoot("worth-a-look")
+
+    n2.run("service maint", "cache", "--off")
+    n2.run("service drain", "cache", "--delay", "1s", "--", "true")
+    tab.shows("#problem-count.good", "no problems")
+    assert "cache" not in tab.text("#timeline-lines"), "a good drain is no failure"
+
+    assert n2.call("service drain", "cache", "--delay", "1s", "--", "false").returncode != 0
+    tab.shows("#timeline-lines", "cache on n2 is critical", "drain")
+    tab.shows("#problem-count.bad", "1 problem")
+    tab.shows("#problems", "cache")
+    assert n1.call("status").returncode == 1
+    tab.shoot("failed-drain")
     assert not tab.errors, tab.errors
 
 
