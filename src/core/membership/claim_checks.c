@@ -4,7 +4,7 @@
  */
 #include "core/membership/claim_checks.h"
 
-/* Versions that memberlist would refuse: too short is tolerated. */
+/* Would memberlist accept these versions? It tolerates a list that is too short. */
 static bool versions_acceptable(struct hearsay_bytes v)
 {
     return v.size < 3 || (v.data[0] != 0 && v.data[1] != 0 && v.data[0] <= v.data[1]);

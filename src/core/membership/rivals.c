@@ -18,7 +18,8 @@ static bool is_rival(const struct member *member, const struct message_alive *cl
 }
 
 /* Differs: memberlist keeps what it heard first, for good. Only the member knows which one is right: told of both, it announces it anew.
- * Our own claim follows, since a member that has restarted may know nobody. The mark protects another cluster at its address. */
+ * Our own claim follows, since a member that has restarted may know nobody. The mark (recipient.h) protects another cluster at its
+ * address. */
 static void tell_rivals(const struct membership *b, struct turn *turn, uint32_t slot, const struct message_alive *claim)
 {
     const struct message_alive claims[] = {*claim, claims_alive_of(b, slot), claims_alive_of(b, b->members.self)};

@@ -51,12 +51,12 @@ bool beacon_additions_may_compare(const struct beacons *b, uint32_t peer)
     return !b->exchange->peers.list[peer].is_foreign && !purge_is_under_way(b->exchange->replica);
 }
 
-/* Once all peers are known to have a delete, its tombstone may be purged. */
 bool beacon_additions_need_fill(const struct beacons *b, const struct store_message_beacon *theirs)
 {
     return fill_is_needed(b->repair, theirs);
 }
 
+/* Once all peers are known to have a delete, its tombstone may be purged. */
 void beacon_additions_on_equal(struct beacons *b, const struct turn *turn, uint32_t peer, uint32_t epoch)
 {
     replica_on_equal(b->exchange->replica, turn, b->exchange->peers.list[peer].digest, epoch);

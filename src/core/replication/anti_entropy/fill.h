@@ -8,8 +8,8 @@
 
 #include "core/replication/anti_entropy/reconcile.h"
 
-#define FILL_WINDOW 4
-#define FILL_PEERS 3          /* who are asked for them at once */
+#define FILL_WINDOW 4 /* open questions of one session */
+#define FILL_PEERS 3  /* that are asked at once */
 
 /* We have next to nothing beside this: then no root need be compared. */
 bool fill_is_needed(const struct reconcile *repair, const struct store_message_beacon *beacon);

@@ -17,7 +17,8 @@ struct refusal_facts {
     uint64_t debt_us;      /* until the pace of repair allows more work */
 };
 
-/* With STORE_MESSAGE_BUSY, the peer repeats its question after the pause. With STORE_MESSAGE_YIELD, it gives the comparison up. */
+/* With STORE_MESSAGE_BUSY, the peer repeats its question after the pause. With STORE_MESSAGE_YIELD, it gives the comparison up,
+ * unless an operator has asked for it, or it has just learnt that neither side has room. */
 struct refusal {
     bool is_refused;
     enum store_message_status status;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The side of a comparison that is asked. It keeps no state about the comparison: it answers each question with tree_diff_answer, or
- * refuses it (refusal.h).
+ * The side of a comparison that is asked. It answers each question with tree_diff_answer, or refuses it (refusal.h). It remembers who
+ * leads it and whom it has refused, but nothing about the descent.
  */
 #ifndef HEARSAY_REPLICATION_RESPONDER_H
 #define HEARSAY_REPLICATION_RESPONDER_H

@@ -16,7 +16,7 @@ struct question {
     uint64_t due;
     uint64_t sent_at; /* on the stream; 0 = its answer is not under way there */
     uint64_t parts;  /* heard */
-    uint16_t last;   /* the number of the last part, or UNKNOWN */
+    uint16_t last;   /* the number of the last part, or PARTS_UNKNOWN */
     uint32_t size;
     uint8_t data[];
 };
@@ -34,7 +34,7 @@ struct session {
     struct question *waiting, *out;
     uint32_t waiting_count, out_count;
     size_t asked_bytes; /* of both lists */
-    uint64_t began_at, paused_until;
+    uint64_t paused_until;
     struct compare_tally tally;
     uint64_t moved_in, bytes;
     uint64_t offered; /* filling: entries that the peer has */
