@@ -143,6 +143,11 @@ has_only_the_secrets_key() {
     try page keys && [ "$(grep -E '\[[0-9]+/[0-9]+\]' $work/out)" = "$(secret key)  [$members/$members]" ]
 }
 
+doctor_reaches_all() {
+    try at hearsay-0 doctor || true # it exits with 1 while wrong-key lasts
+    said "^$members of $members members"
+}
+
 part_rotate() {
     must page rotate
     within 'all use the new key' has_only_the_secrets_key
@@ -151,8 +156,7 @@ part_rotate() {
     must page rotate
     must page roll
     within 'all use the new key after a rollout' has_only_the_secrets_key
-    try at hearsay-0 doctor # it exits with 1 while wrong-key lasts
-    said "^$members of $members members" || fail 'doctor does not reach all members'
+    within 'doctor reaches all members' doctor_reaches_all
     no_alarms 'problem wrong-key'
     has_value hearsay-0 || fail 'the rotation lost the store'
     must page roll # forgets wrong-key, which lasts 100 s
