@@ -22,7 +22,7 @@ ROOT = Path(__file__).resolve().parent.parent
 BUILD = Path(os.environ.get('HEARSAY_BUILD', ROOT / 'build'))
 RELEASES = {'0.3.0': '08f33ed3', '0.4.0': '43b564ec', '0.5.0': '63846b92', '0.6.0': 'ffa09aac', '0.7.0': 'cde56c1f',
             '0.8.0': 'd99589da', '0.9.0': '5db5ac22', '0.10.0': '18638e4a', '0.11.0': 'f13b7320', '0.12.0': 'f6a3c32f',
-            '0.13.0': 'd10a0f92', '0.14.0': 'e52aea54'}
+            '0.13.0': 'd10a0f92', '0.14.0': 'e52aea54', '0.15.0': '5197ebf3'}
 SITES = {'sites': [{'name': 'a'}, {'name': 'b'}, {'name': 'c'}], 'between': [{'latency': 0.04}]}
 TOLERANCE = 1.2
 Json = dict[str, Any]

@@ -19,7 +19,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: merge
-          image: registry.example/hearsay:0.15.0
+          image: registry.example/hearsay:0.16.0
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

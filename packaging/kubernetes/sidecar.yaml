@@ -24,7 +24,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: web # your application; it reaches the agent at 127.0.0.1:7373. This stand-in prints the cluster's events.
-          image: registry.example/hearsay:0.15.0
+          image: registry.example/hearsay:0.16.0
           command: [/bin/sh, -c, 'trap "exit 0" TERM; hearsay monitor & wait']
           securityContext:
             allowPrivilegeEscalation: false
@@ -32,7 +32,7 @@ spec:
               drop: [ALL]
       initContainers:
         - name: hearsay
-          image: registry.example/hearsay:0.15.0
+          image: registry.example/hearsay:0.16.0
           restartPolicy: Always
           args:
             - agent
