@@ -10,7 +10,7 @@ from firefox import Firefox
 from stage import Agent, Stage, need, play
 
 VIEWS = {"members": "zone=eu", "map": "Distance from this node", "timeline": "event deploy", "store": "app/port", "services": "web 1 of 1",
-         "spread": "deploy: 2 of 2 members"}
+         "spread": "deploy: 2 of 2 nodes"}
 
 
 def every_view(stage: Stage) -> None:
