@@ -62,7 +62,7 @@ struct hearsay_resolved_seed {
     uint32_t ticket, number;              /* of the HEARSAY_RESOLVE_SEED */
     const struct hearsay_target *targets; /* without the node's own addresses */
     size_t target_count;
-    const char *error; /* NULL, or why the seed has no address */
+    const char *error; /* NULL, or why the seed, or one of its hosts, has no address */
     bool has_own;      /* one of its addresses is this node's */
     bool is_new;       /* the node's data was stored before this name or one of these addresses was a seed */
 };

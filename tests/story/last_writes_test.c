@@ -127,13 +127,13 @@ static uint32_t start_job(struct story *c, amend_options *amend)
 static void leave_and_resolve_late(struct story *c, uint32_t ticket)
 {
     leave(c, n3);
-    advance(c, seconds(3));
+    advance(c, ms(5300)); /* the first name server is down */
 
     struct host *job = host_of(c, n3);
     struct hearsay_target target = {.address = world_address(host_of(c, n1)->place)};
     hearsay_seed_resolved(job->node, host_now(job), &(struct hearsay_resolved_seed){ticket, .targets = &target, .target_count = 1});
     host_drain(job);
-    finish_leave(c, n3, WHOLE_LEAVE_S - 3, false);
+    finish_leave(c, n3, WHOLE_LEAVE_S - 5.3, false);
 }
 
 STORY(a_write_survives_a_leave_during_the_lookup_of_the_seed)

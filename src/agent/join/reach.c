@@ -40,7 +40,7 @@ static bool is_seed_on_loopback(const char *seed)
     for (size_t i = 0; i < found.count; i++) {
         is_on_loopback &= address_is_loopback(&found.addresses[i]);
     }
-    free(found.addresses);
+    names_free(&found);
     return is_on_loopback;
 }
 

@@ -42,7 +42,7 @@ static void add_host(struct seeds *seeds, struct hearsay_bytes text, uint32_t so
             add(seeds, &place, source);
         }
     }
-    free(found.addresses);
+    names_free(&found);
 }
 
 static bool resolve(struct seeds *seeds, const char *argument, uint32_t source)

@@ -56,6 +56,7 @@ struct round_facts {
     bool has_joined;       /* one of its rounds has reached a seed */
     bool is_newest_joined; /* it has joined, and no newer list of its kind has */
     bool has_lost_seeds;   /* it names a member that has failed so long ago that the member table has dropped it (lost_seeds.h) */
+    bool holds_up_store;   /* a new store on disk waits for one of its seeds */
     uint32_t lone_rounds;  /* in a row */
 
     /* its last round */

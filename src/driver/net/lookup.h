@@ -12,9 +12,11 @@
 /* All addresses of a host, in the order in which to try them; or why there are none. Borrowed until the callback returns. */
 struct lookup_answer {
     const struct hearsay_address *addresses;
+    const struct host_label *labels; /* see names.h */
     size_t count;
-    const char *error; /* NULL if count > 0 */
-    bool is_shortage;  /* nobody was asked, because this host has no thread, memory or descriptor left */
+    const char *error;   /* NULL if count > 0 */
+    const char *missing; /* why another host of the service has no address, or NULL */
+    bool is_shortage;    /* nobody was asked, because this host has no thread, memory or descriptor left */
 };
 
 struct lookup;

@@ -11,9 +11,15 @@
 
 #define NAMES_ADDRESSES_MAX 4096
 
-/* Addresses in the order in which to try them. Begins with zeros; free addresses in the end. */
+/* The canonical name of a host, up to its first dot. */
+struct host_label {
+    char text[64];
+};
+
+/* Addresses in the order in which to try them. Begins with zeros. */
 struct names_found {
     struct hearsay_address *addresses;
+    struct host_label *labels; /* one for each address */
     size_t count, capacity;
     bool is_shortage; /* this host lacked the memory, descriptors or thread to ask */
     char error[340];  /* what went wrong last, or ""; it may quote a name of 253 bytes */
@@ -23,6 +29,7 @@ struct addrinfo;
 
 /* As getaddrinfo, but "localhost" also works on a minimal system without /etc/hosts (RFC 6761). */
 int names_resolve(const char *host, const char *port, struct addrinfo **list);
+void names_free(struct names_found *found);
 void names_of_host(struct names_found *found, const char *host, uint16_t port);
 void names_of_service(struct names_found *found, const char *service);
 

@@ -8,7 +8,7 @@ import sys
 
 sys.path.insert(1, f"{sys.path[0]}/../../lib")
 from own_host import enter, mount
-from stage import NET, Agent, Stage, play_side_by_side, within
+from stage import NET, Agent, Stage, need, play_side_by_side, within
 
 
 def set_hosts(stage: Stage, *lines: str) -> None:
@@ -58,10 +58,45 @@ def an_address_counts_until_it_leaves_the_name(stage: Stage) -> None:
     within("both are ready", lambda: all(map(is_ready, agents)))
 
 
+def a_single_join_looks_its_name_up_again(stage: Stage) -> None:
+    running = f"{NET}.1 seeds.test", f"{NET}.2 seeds.test"
+    use_hosts(stage, *running, f"{NET}.3 seeds.test")
+    start(stage, 1, "seeds.test")
+    second = Agent(stage, "n2", 2, "--data-dir", str(stage.work / "data2"), "--join", "also.test", "--join", f"{NET}.1")
+    set_hosts(stage, *running, f"{NET}.3 seeds.test", f"{NET}.1 also.test", f"{NET}.4 also.test")
+    second.start()
+    within("it names the address", lambda: waits_for(second, f"{NET}.4"))
+
+    set_hosts(stage, *running, f"{NET}.3 seeds.test", f"{NET}.1 also.test")
+    within("it no longer does", lambda: f"{NET}.4" not in second.call("status", "--format", "json").stdout)
+
+
+def serve_srv(stage: Stage, *hosts: str) -> None:
+    """The targets n1.test and n2.test resolve only by these lines of /etc/hosts."""
+    need("dnsmasq")
+    use_hosts(stage, *hosts)
+    (stage.work / "resolv.conf").write_text("nameserver 127.0.0.1\n")
+    mount(stage, os.path.realpath("/etc/resolv.conf"), "--bind", stage.work / "resolv.conf")
+    stage.spawn("dnsmasq", ["dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-hosts", "--no-resolv", "--listen-address=127.0.0.1",
+                            "--bind-interfaces", *(f"--srv-host=_hearsay._tcp.test,n{number}.test,7946" for number in (1, 2))])
+
+
+def an_srv_target_without_an_address_is_awaited(stage: Stage) -> None:
+    own = f"{NET}.9 n1.test"  # the host's other address
+    serve_srv(stage, own)
+    first = start(stage, 1, "srv:_hearsay._tcp.test")
+    within("it names the target", lambda: waits_for(first, "n2.test"))
+    assert not is_ready(first)
+
+    set_hosts(stage, own, f"{NET}.2 n2.test")
+    start(stage, 2, first.ip)
+    within("it is ready", lambda: is_ready(first))
+
+
 def a_host_does_not_wait_for_its_own_names(stage: Stage) -> None:
     host = socket.gethostname()
-    use_hosts(stage, f"{NET}.9 n1.example.test N1 {host}")
-    agent = start(stage, 1, "n1.example.test", "N1", host)
+    use_hosts(stage, f"{NET}.9 n1.example.test first-seed", f"{NET}.8 other N1 {host}")
+    agent = start(stage, 1, "n1.example.test", "first-seed", "N1", host)
     within("it is ready", lambda: is_ready(agent))
 
 
@@ -77,6 +112,8 @@ enter("test -e /etc/nsswitch.conf -a -e /etc/host.conf")
 play_side_by_side([
     the_first_host_waits_for_a_name_that_does_not_exist,
     an_address_counts_until_it_leaves_the_name,
+    a_single_join_looks_its_name_up_again,
+    an_srv_target_without_an_address_is_awaited,
     a_host_does_not_wait_for_its_own_names,
     the_name_of_the_host_may_mean_a_second_agent,
 ])
