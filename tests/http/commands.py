@@ -186,7 +186,7 @@ def bad_requests_name_the_remedy(stage):
         (400, "UTF-8", "POST", "/v1/events/%ff", None),
         (400, "not 00", "POST", "/v1/events/a%00b", None),
         (400, "true or false", "POST", "/v1/events/x?coalesce=maybe", None),
-        (400, "the only parameter is coalesce", "POST", "/v1/events/x?payload=1", None),
+        (400, "known are coalesce,after_writes", "POST", "/v1/events/x?payload=1", None),
         (400, "the only parameter is since", "GET", "/v1/events/x?name=y", None),
         (413, "512 bytes", "POST", "/v1/events/x", bytes(500)),
         (413, "user_event_size_limit", "POST", f"/v1/events/{'x' * 5000}", None),

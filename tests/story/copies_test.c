@@ -93,7 +93,7 @@ static span write_and_ask(struct story *c, const char *name, size_t size, uint32
 
     span began = time_of(c);
     is_answered = false;
-    expect(c, store_confirm(AT(n1), key, entry.version.hlc, patience_ms, &asked_ticket) == HEARSAY_OK, "it asks");
+    expect(c, hearsay_inside_confirm(AT(n1), key, entry.version.hlc, patience_ms, &asked_ticket) == HEARSAY_OK, "it asks");
     host_drain(host_of(c, n1));
     while (!is_answered) {
         expect(c, time_of(c) - began <= ms(STORE_CONFIRM_MS), "the wait is bounded");

@@ -17,7 +17,7 @@ constexpr uint32_t STORE_CONFIRM_MS = 5000;
  * Members that may never answer are awaited only for patience_ms: those that lag, suspects, those with another store secret, and those
  * that have not said whether they hold a store.
  */
-hearsay_err store_confirm(struct hearsay_node *node, uint64_t now, struct hearsay_bytes key, uint64_t hlc, uint32_t patience_ms,
-                          uint32_t *ticket);
+hearsay_err hearsay_inside_confirm(struct hearsay_node *node, uint64_t now, struct hearsay_bytes key, uint64_t hlc, uint32_t patience_ms,
+                                   uint32_t *ticket);
 
 #endif
