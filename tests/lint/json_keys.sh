@@ -22,6 +22,7 @@ exceptions() {
     cat <<END
 src/agent/config/config_json.c      a service definition from the configuration
 src/agent/services/own.c            a service definition from a client
+src/agent/services/registry_file.c  the other hosts of each service, which it has read from the same file
 src/agent/web/timeline_earlier.c    events from another agent
 src/cli/doctor/doctor.c             the incidents, with their remedies in another product's words
 src/cli/status/info.c                      the agent's figures, whatever their names
