@@ -25,8 +25,9 @@ INSTANCES, HOSTS, ROUNDS = (1000, 50, 1) if IS_QUICK else (3000, 200, 3)
 LAST = os.environ.get("HEARSAY_LAST")
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
-# The number of datagrams has no goal: it follows from the number of hosts that must serve.
-FIGURES = [("time", "s", 2), ("CPU of its host", "ms CPU", 2), ("CPU of all hosts", "ms CPU", 2), ("sent by its host", "datagrams", None)]
+# One query asks all hosts. Their answers have no goal, since their number follows from that of the hosts which must serve.
+FIGURES = [("time", "s", 2), ("CPU of its host", "ms CPU", 2), ("CPU of all hosts", "ms CPU", 2), ("sent", "datagrams", 2),
+           ("received", "datagrams", None)]
 
 
 class Cluster(ExitStack):
@@ -63,11 +64,12 @@ class Cluster(ExitStack):
     def counters(self) -> list[float]:
         """In the order of FIGURES. The children that have ended are the commands."""
         with DIRECT.open(f"http://{NET}.1:7380/metrics") as answer:
-            [sent] = [float(line.split()[1]) for line in answer if line.startswith(b"hearsay_packets_out_total")]
+            metrics = dict(line.split() for line in answer.read().decode().splitlines() if line.startswith("hearsay_packets_"))
+        packets = [float(metrics[f"hearsay_packets_{way}_total"]) for way in ("out", "in")]
 
         usage = resource.getrusage(resource.RUSAGE_CHILDREN)
         command_ms, agents_ms = 1000 * (usage.ru_utime + usage.ru_stime), [cpu_ms(pid) for pid in self.pids]
-        return [time.monotonic(), command_ms + agents_ms[0], command_ms + sum(agents_ms), sent]
+        return [time.monotonic(), command_ms + agents_ms[0], command_ms + sum(agents_ms), *packets]
 
     def measure_drain(self, count: int) -> list[float]:
         self.await_healthy(count)
