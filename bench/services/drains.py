@@ -114,7 +114,8 @@ def many_hosts(cluster: Cluster) -> int:
 def measure(program: str, build: Callable[[Cluster], int]) -> list[float]:
     with Cluster(program) as cluster:
         count = build(cluster)
-        return [statistics.median(column) for column in zip(*[cluster.measure_drain(count) for _ in range(ROUNDS)])]
+        rounds = [cluster.measure_drain(count) for _ in range(ROUNDS)]
+    return [statistics.median(column) for column in zip(*rounds)]
 
 
 def compare(what: str, build: Callable[[Cluster], int]) -> None:

@@ -15,8 +15,8 @@
 #include <string.h>
 
 static constexpr int HOSTS_MAX = 4;
-static constexpr uint32_t STATES_MAX = 1 << 18;
-static constexpr uint64_t HOUR_MS = 60 * 60 * 1000;
+static constexpr size_t STATES_MAX = 1 << 18;
+static constexpr uint64_t HOUR_MS = 3'600'000;
 
 /* ---- the setups, and the planted bugs ---- */
 
