@@ -61,7 +61,7 @@ struct check {
     enum hearsay_service_state state;
     enum hearsay_service_state last_result; /* before any threshold */
     bool is_run_stale, is_result_fresh;     /* the run began before check_doubt; that of the last result after it */
-    bool warned_before_drain;               /* for its user */
+    bool passed_before_drain;               /* for its user */
     struct flapping flapping;               /* likewise */
     int64_t since_ms;  /* when the state changed, on the loop's clock */
     int64_t result_ms; /* when the last result came */
