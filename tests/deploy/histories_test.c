@@ -483,7 +483,7 @@ static void begin_command(uint32_t at, int i, struct host h)
 static void verify(uint32_t at, int i, struct host h)
 {
     enum drain_result result = judge(&h);
-    struct drain_succession succession = {.is_expiring = true, .has_successor = h.is_successor, .back = 1, .served = 1};
+    struct drain_succession succession = {.is_dead = true, .has_successor = h.is_successor, .back = 1, .served = 1};
     bool are_former_done = !h.are_former_marked || (drain_is_superseded(succession) && bug != AWAITS_FORMER_IDS);
 
     struct host after = end_drain(h);
