@@ -119,30 +119,84 @@ static bool is_orphan(pid_t pid)
     return pid > 0 && waitid(P_PID, (id_t)pid, &(siginfo_t){}, WEXITED | WNOHANG | WNOWAIT) == 0 && getsid(pid) == getsid(0);
 }
 
-/* Each gets one signal, since a second may cut its cleanup short. told has their ids as keys. Returns whether any is left. */
-static bool signal_orphans(json_t *told)
+/* Returns 0 if the process is gone. */
+static pid_t parent_of(pid_t pid)
 {
-    DIR *folder = opendir("/proc");
-    if (folder == nullptr) {
+    char path[32], line[128];
+    snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+    FILE *status = fopen(path, "re");
+    if (status == nullptr) {
+        return 0;
+    }
+
+    pid_t parent = 0;
+    while (parent == 0 && fgets(line, sizeof line, status) != nullptr) {
+        parent = strncmp(line, "PPid:", 5) == 0 ? (pid_t)strtol(line + 5, nullptr, 10) : 0;
+    }
+    (void)fclose(status);
+    return parent;
+}
+
+static bool is_descendant(pid_t pid)
+{
+    if (pid <= 0 || getsid(pid) != getsid(0)) {
         return false;
     }
 
-    bool has_any = false;
-    for (const struct dirent *entry; (entry = readdir(folder)) != nullptr;) {
-        pid_t pid = (pid_t)strtol(entry->d_name, nullptr, 10);
-        if (!is_orphan(pid)) {
-            continue;
-        }
+    do {
+        pid = parent_of(pid);
+    } while (pid > 1 && pid != getpid());
+    return pid == getpid();
+}
 
-        has_any = true;
-        if (json_object_get(told, entry->d_name) == nullptr) {
-            json_object_set_new(told, entry->d_name, json_null());
-            (void)kill(pid, SIGTERM);
+/* Returns an object with their ids as keys, in ascending order. */
+static json_t *find_processes(bool (*is_wanted)(pid_t pid))
+{
+    json_t *found = must(json_object());
+    DIR *folder = opendir("/proc");
+    if (folder == nullptr) {
+        return found;
+    }
+
+    for (const struct dirent *entry; (entry = readdir(folder)) != nullptr;) {
+        if (is_wanted((pid_t)strtol(entry->d_name, nullptr, 10))) {
+            json_object_set_new(found, entry->d_name, json_null());
+        }
+    }
+    closedir(folder);
+    return found;
+}
+
+/* Each gets one signal, since a second may cut its cleanup short. told has their ids as keys. Frees found, and returns whether it had any.
+ */
+static bool signal_once(json_t *found, json_t *told)
+{
+    const char *id;
+    json_t *nothing;
+    json_object_foreach(found, id, nothing)
+    {
+        if (json_object_get(told, id) == nullptr) {
+            json_object_set(told, id, nothing);
+            (void)kill((pid_t)strtol(id, nullptr, 10), SIGTERM);
         }
     }
 
-    closedir(folder);
+    bool has_any = json_object_size(found) > 0;
+    json_decref(found);
     return has_any;
+}
+
+/* A shell runs its trap only after its present step has ended, so that step needs the signal too. The steps are listed first, so that
+ * those of the trap are not among them. The shell gets its signal first, so that it begins no further step. */
+static void end_command(pid_t child, json_t *told)
+{
+    json_t *steps = find_processes(is_descendant);
+    char id[16];
+    snprintf(id, sizeof id, "%d", (int)child);
+    json_object_del(steps, id);
+
+    (void)kill(child, SIGTERM);
+    (void)signal_once(steps, told);
 }
 
 /* Reaps the orphans too, or a script would take a process that has ended for a running one. */
@@ -173,13 +227,20 @@ static void reap_all(struct drain *guardian, int *code)
     }
 
     int code = EXIT_FAILED;
+    json_t *told = must(json_object());
     while (guardian.child != 0) {
-        drain_pause(&guardian, DRAIN_POLL_MS);
+        struct drain heard = {};
+        drain_pause(&heard, DRAIN_POLL_MS);
+        if (heard.signal != 0 && heard.signal != SIGINT) { /* Ctrl-C has reached all of them already */
+            end_command(guardian.child, told);
+        }
+
+        guardian.signal = heard.signal != 0 ? heard.signal : guardian.signal;
         reap_all(&guardian, &code);
     }
 
     drain_pause(&guardian, 0); /* Ctrl-C may have ended the command first */
-    for (json_t *told = must(json_object()); guardian.signal != 0 && signal_orphans(told);) {
+    while (guardian.signal != 0 && signal_once(find_processes(is_orphan), told)) {
         drain_pause(&guardian, DRAIN_POLL_MS);
         reap_all(&guardian, &code);
     }
