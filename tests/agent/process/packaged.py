@@ -211,6 +211,24 @@ def a_secret_that_cannot_be_copied_stops_the_start(stage):
     assert f"cannot copy {a.etc}/rpc.token" in a.refusal()
 
 
+def a_secret_that_a_drop_in_fetches_is_used_or_stops_the_start(stage):
+    a = Service(stage)
+    a.add_drop_in(f"ExecStartPre=+echo fetched >{a.etc}/http.token")
+    assert f"{a.etc}/http.token has changed" in a.refusal()
+    (a.etc / "http.token").unlink()
+
+    a.add_drop_in(re.search("'(ExecStartPre=.*)' after", a.refusal())[1])
+    assert a.start().accepts("fetched") and not a.accepts("another")
+
+
+def a_drop_in_that_was_removed_hides_no_later_one(stage):
+    a = Service(stage)
+    (a.root / "token").write_text("mine")
+    (a.root / "late.conf").write_text("\n".join([f"LoadCredential=http.token:{a.root}/token", *INCUS]))
+    (a.root / "bin/systemctl").write_text(f'#!/bin/sh\n[ "$1" = show ] && echo {a.root}/unit {a.root}/gone.conf {a.root}/late.conf\n')
+    assert a.start().accepts("mine") and not a.accepts("another")
+
+
 def blank_files_are_no_secrets(stage):
     a = Service(stage)
     a.write("rpc.token", " \r\n")
@@ -383,6 +401,8 @@ play_side_by_side([
     the_stored_list_of_checksums_is_understood,
     every_secret_is_copied_also_under_incus,
     a_secret_that_cannot_be_copied_stops_the_start,
+    a_secret_that_a_drop_in_fetches_is_used_or_stops_the_start,
+    a_drop_in_that_was_removed_hides_no_later_one,
     blank_files_are_no_secrets,
     a_line_that_incus_has_cancelled_still_wins_or_stops_the_start,
     an_older_unit_works_but_does_not_start_without_its_secrets,
