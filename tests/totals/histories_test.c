@@ -571,7 +571,8 @@ STORY(windows_that_have_ended_use_up_no_names)
     for (unsigned number = 0; number < HEARSAY_TOTALS_MAX; number++) {
         expect(c, change_numbered(TOTAL_COUNTER, number, 0) == HEARSAY_OK, "window %u gets a late add", number);
     }
-    expect(c, change_numbered(TOTAL_COUNTER, HEARSAY_TOTALS_MAX, 0) == HEARSAY_ERR_TOO_LARGE, "no more names may change at once");
+    expect(c, add(0, "new", 1, DAY_MS) == HEARSAY_ERR_TOO_LARGE, "no new name may join so many changes");
+    expect(c, change_numbered(TOTAL_COUNTER, HEARSAY_TOTALS_MAX, 0) == HEARSAY_OK, "a window that exists goes on counting");
     pass(c, seconds(5), false);
     expect(c, total_at(c, 1, TOTAL_COUNTER, "0").total == 2, "a late add goes on from the old count");
     stop_counting(c);
@@ -592,6 +593,28 @@ STORY(a_gauge_frees_its_name_when_it_is_deleted_or_expires)
     struct hearsay_store_stats stats;
     hearsay_get_store_stats(processes[1].host->node, &stats);
     expect(c, stats.entries == 1 && processes[0].totals.shares.places == 1, "only the counter is left");
+    stop_counting(c);
+}
+
+STORY(a_gauge_that_is_set_in_time_never_expires_elsewhere)
+{
+    start_counting(c, false);
+    for (unsigned round = 0; round < 50; round++) {
+        expect(c, change(0, TOTAL_GAUGE, "load", 5, 900) == HEARSAY_OK && add(0, "hits", 1, 0) == HEARSAY_OK, "it is set");
+        pass(c, seconds(1) / 10, false);
+        expect(c, round < 10 || total_at(c, 1, TOTAL_GAUGE, "load").total == 5, "it counts in round %u", round);
+    }
+    stop_counting(c);
+}
+
+STORY(adding_nothing_renews_a_counter)
+{
+    start_counting(c, false);
+    expect(c, add(0, "quota", 7, 3000) == HEARSAY_OK, "it counts");
+    for (unsigned second = 0; second < 6; second++) {
+        pass(c, seconds(1), false);
+        expect(c, add(0, "quota", 0, 3000) == HEARSAY_OK && total_at(c, 1, TOTAL_COUNTER, "quota").total == 7, "the count stays");
+    }
     stop_counting(c);
 }
 

@@ -128,7 +128,7 @@ static hearsay_err check_change(const struct shares *s, const struct share *shar
     if (share == nullptr && s->refused > 0) {
         return s->refusal;
     }
-    if (share != nullptr && (share->refusal != HEARSAY_OK || share->has_place)) {
+    if (share != nullptr && (share->refusal != HEARSAY_OK || !share->is_deleted)) {
         return share->refusal;
     }
     return s->places < HEARSAY_TOTALS_MAX ? HEARSAY_OK : HEARSAY_ERR_TOO_LARGE;
@@ -157,10 +157,10 @@ static hearsay_err delete_share(struct shares *s, struct share *share)
     return HEARSAY_OK;
 }
 
-/* A gauge with a time to live must be written even if its value stays the same. */
+/* A share with a time to live must be written even if its value stays the same. */
 static bool is_news(const struct share *share, int64_t value, uint64_t ttl_ms)
 {
-    if (share == nullptr || share->is_deleted || (share->kind == TOTAL_GAUGE && ttl_ms != 0)) {
+    if (share == nullptr || share->is_deleted || ttl_ms != 0) {
         return true;
     }
     return share->value != value || share->ttl_ms != ttl_ms;

@@ -11,6 +11,7 @@
 #include <stdio.h>
 
 constexpr uint32_t TOTALS_INTERVAL_MAX_MS = 1000;
+constexpr uint32_t TOTALS_HURRY_MIN_MS = 50;
 constexpr uint64_t TOTALS_SPREAD_US = 1000000; /* a younger write may not have reached anybody yet */
 constexpr uint64_t TOTALS_MEET_US = 600000000; /* so long after its start, a node knows the members that still run */
 constexpr unsigned TOTALS_HLC_COUNT_BITS = 16; /* the bits above them are milliseconds */
@@ -113,6 +114,34 @@ static uint64_t take_ttl(struct totals *t, uint64_t now, struct share *share)
     return share->ttl_ms - age_ms;
 }
 
+static uint64_t interval_us(const struct totals *t, uint64_t now)
+{
+    uint64_t ms = t->interval_ms < TOTALS_INTERVAL_MAX_MS ? t->interval_ms : TOTALS_INTERVAL_MAX_MS;
+    if (now < t->hurry_until && t->hurry_ms < ms) {
+        ms = t->hurry_ms;
+    }
+    return ms * 1000;
+}
+
+/* A gauge that is set again in time must not expire at the other members while it waits for its next write. */
+static void hurry_for_gauge(struct totals *t, uint64_t now, uint64_t ttl_ms)
+{
+    uint64_t ms = ttl_ms / 4 > TOTALS_HURRY_MIN_MS ? ttl_ms / 4 : TOTALS_HURRY_MIN_MS;
+    if (ttl_ms == 0 || ms >= TOTALS_INTERVAL_MAX_MS) {
+        return;
+    }
+
+    if (now >= t->hurry_until || ms < t->hurry_ms) {
+        t->hurry_ms = ms;
+    }
+    if (t->hurry_until < now + ttl_ms * 1000) {
+        t->hurry_until = now + ttl_ms * 1000;
+    }
+    if (t->write_at > now + ms * 1000) {
+        t->write_at = now + ms * 1000;
+    }
+}
+
 /* Writes or deletes the share's entry. A deleted share that has no entry is removed instead. */
 static hearsay_err write_share(struct totals *t, uint64_t now, struct share *share, uint32_t copies)
 {
@@ -143,6 +172,10 @@ static hearsay_err write_share(struct totals *t, uint64_t now, struct share *sha
     if (err != HEARSAY_OK) {
         note_refusal(t, share, err);
         return err;
+    }
+
+    if (share->kind == TOTAL_GAUGE) {
+        hurry_for_gauge(t, now, write.ttl_ms);
     }
 
     t->writing += share->ticket == 0;
@@ -246,7 +279,7 @@ void totals_tick(struct totals *t, uint64_t now)
     plan_late_sweep(t, now);
     bool has_swept = sweep_gauges(t, 1);
     if (write_changed(t, now) || has_swept) {
-        t->write_at = now + (uint64_t)(t->interval_ms < TOTALS_INTERVAL_MAX_MS ? t->interval_ms : TOTALS_INTERVAL_MAX_MS) * 1000;
+        t->write_at = now + interval_us(t, now);
     }
 }
 

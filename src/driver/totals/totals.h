@@ -35,6 +35,7 @@ struct totals {
     char owners[2][HEARSAY_NAME_MAX + 1]; /* for each kind, the last part of our own keys */
     uint32_t interval_ms;                 /* the node's store_interval_ms */
     uint64_t write_at;                    /* the earliest moment for the next writes */
+    uint64_t hurry_ms, hurry_until;       /* a shorter interval, while a gauge with a short time to live lasts */
     uint32_t writing;                     /* shares that have a ticket */
     uint64_t change;                      /* the last change of the store that we have followed */
     uint64_t member_events;               /* so many have come */
