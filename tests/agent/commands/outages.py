@@ -94,6 +94,7 @@ def why_and_doctor_name_unhealthy_instances(stage: Stage) -> None:
 
     b.register(*({"name": f"job-{n}", "port": 80, "check": {"ttl": "1h"}} for n in range(10)))
     within("the list is bounded", lambda: conclusion("n2").endswith("`hearsay status --all` shows 3 more."))
+    assert "maintenance" not in conclusion("n2"), "failures come first"
 
     b.stop(signal.SIGKILL)
     within("a check's old result is not shown", lambda: conclusion("n2").count("is unhealthy, because that member has failed.") == 8)
