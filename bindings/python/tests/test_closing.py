@@ -139,7 +139,12 @@ class HastyClose(NodeTest):
         self.assertTrue(has_closed.wait(8))
 
         other, began = self.start("call"), time.monotonic()
-        other.call(lambda _: [other.close(timeout=0) for _ in range(2)])
+
+        def close_twice(_: object) -> None:
+            other.close(timeout=0)
+            other.close(timeout=0)
+
+        other.call(close_twice)
         self.assertLess(time.monotonic() - began, 8)
 
 
