@@ -2,13 +2,11 @@
  *
  * Real nodes on real sockets: meeting, events, leaving, and what goes wrong around them.
  */
+#include "plain_socket.h"
 #include "world.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 static void meet(struct world *w, struct told *a, struct told *b)
 {
@@ -63,7 +61,7 @@ static void need_ipv6(void)
     int fd = socket(AF_INET6, SOCK_DGRAM, 0);
     bool has_it = fd >= 0 && bind(fd, (struct sockaddr *)&in, sizeof in) == 0;
     if (fd >= 0) {
-        close(fd);
+        plain_close(fd);
     }
     if (!has_it) {
         skip();
@@ -292,7 +290,7 @@ static void wrong_options_get_one_clear_line(void **state)
     world_options(w, 1, &options, "b", "127.0.0.1:66000");
     assert_refused(w, &options, "127.0.0.1:66000");
     world_options(w, 1, &options, "b", "127.44.0.2:0");
-    options.interface = "no-such0";
+    options.interface_name = "no-such0";
     assert_refused(w, &options, "no-such0");
     world_options(w, 1, &options, NULL, "127.44.0.2:0");
     assert_refused(w, &options, "name");
@@ -363,7 +361,7 @@ static void the_udp_port_alone_in_use_is_told_too(void **state)
     snprintf(text, sizeof text, "127.44.0.7:%u", ntohs(in.sin_port));
     world_options(w, 0, &options, "a", text);
     assert_refused(w, &options, "UDP");
-    close(fd);
+    plain_close(fd);
 }
 
 static void an_address_for_others_is_found(void **state)
@@ -381,7 +379,7 @@ static void an_address_for_others_is_found(void **state)
     assert_memory_equal(&bound, &advertised, sizeof bound);
     struct hearsay_uv_options options;
     world_options(w, 2, &options, "c", "0.0.0.0:0");
-    options.interface = "lo";
+    options.interface_name = "lo";
     struct told *c = world_start(w, 2, &options);
     hearsay_uv_bound(c->uv, &bound, NULL);
     assert_memory_equal(bound.bytes, "\x7f\0\0\1", 4);

@@ -15,7 +15,7 @@ struct connection;
 
 struct connections {
     struct door *door;
-    uv_poll_t poll;          /* of the listening socket */
+    uv_poll_t *poll;         /* of the listening socket */
     int listener, family;
     struct hearsay_address from; /* connections come from here, any port */
     struct connection *first;
@@ -36,8 +36,8 @@ bool connections_start(struct connections *s, struct door *door, int listener, c
 void connections_stop(struct connections *s);
 /* Closes a forked child's copies of all sockets. */
 void connections_forked(const struct connections *s);
-/* Goes on with listener, which listens at another address. */
-void connections_move(struct connections *s, int listener, const struct hearsay_address *bound);
+/* Goes on with listener, which listens at another address, and with its poll from sockets_watch. */
+void connections_move(struct connections *s, int listener, uv_poll_t *poll, const struct hearsay_address *bound);
 
 void connections_limit_packets(struct connections *s, uint32_t packet_limit);
 /* Accepts whoever waits. */

@@ -21,8 +21,8 @@ struct packets {
 /* Takes over fd, bound to an address of family. False when the loop does not take it; then fd stays the caller's. */
 bool packets_start(struct packets *p, struct door *door, int fd, int family);
 void packets_stop(struct packets *p);
-/* Goes on with fd, at another address. */
-void packets_move(struct packets *p, int fd, int family);
+/* Goes on with fd, at another address, and with its poll from sockets_watch. */
+void packets_move(struct packets *p, int fd, uv_poll_t *poll, int family);
 /* Receives until nothing is left, at most PACKETS_AT_ONCE. False if receiving fails. */
 #define PACKETS_AT_ONCE 4096
 bool packets_drain(struct packets *p);

@@ -12,7 +12,7 @@ struct receiver {
     bool (*receive)(void *user); /* reads what has come; false if reading failed */
     void (*release)(void *user); /* after receiver_close */
     void *user;
-    uv_poll_t poll;
+    uv_poll_t *poll;
     uv_timer_t pause;
     unsigned handles; /* 0 until it is open */
 };
@@ -21,6 +21,8 @@ struct receiver {
 int receiver_open(struct receiver *r, uv_loop_t *loop, int fd);
 void receiver_start(struct receiver *r);
 void receiver_stop(struct receiver *r);
+/* Goes on with the poll of another socket, from sockets_watch. */
+void receiver_move(struct receiver *r, uv_poll_t *poll);
 /* Does nothing unless it is open. */
 void receiver_close(struct receiver *r);
 
