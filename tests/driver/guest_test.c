@@ -4,16 +4,14 @@
  */
 #include "world.h"
 
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define POOL_JOBS 8 /* more than the pool has threads */
 
-static char folder[] = "/tmp/hearsay-guest.XXXXXX";
+static char folder[WORLD_PATH_MAX];
 static uv_sem_t may_end;
 static unsigned jobs_done, writes_done;
 
@@ -63,6 +61,9 @@ static void a_busy_pool_does_not_stall_the_store(void **state)
     assert_int_equal(writes_while_busy, 1);
 }
 
+#ifndef _WIN32 /* it has no fork */
+#include <sys/wait.h>
+
 static unsigned count_sockets(void)
 {
     unsigned count = 0;
@@ -102,7 +103,7 @@ static void a_child_gives_up_the_sockets_and_the_lock(void **state)
     struct world *w = *state;
     unsigned inherited = count_sockets(), kept;
 
-    char items[64], address[HEARSAY_ADDRESS_TEXT_MAX];
+    char items[WORLD_PATH_MAX + 8], address[HEARSAY_ADDRESS_TEXT_MAX];
     snprintf(items, sizeof items, "%s/items", folder);
     struct hearsay_uv_options options;
     world_options(w, 0, &options, "a", "127.0.0.1:0");
@@ -141,23 +142,19 @@ static void a_child_gives_up_the_sockets_and_the_lock(void **state)
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_int_equal(status, 0);
 }
-
-static int remove_entry(const char *path, const struct stat *, int, struct FTW *)
-{
-    return remove(path);
-}
+#endif
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+#ifndef _WIN32
         cmocka_unit_test_setup_teardown(a_child_gives_up_the_sockets_and_the_lock, world_setup, world_teardown),
+#endif
         cmocka_unit_test_setup_teardown(a_busy_pool_does_not_stall_the_store, world_setup, world_teardown),
     };
-    if (mkdtemp(folder) == NULL) {
-        return 1;
-    }
+    world_make_folder(folder);
 
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    nftw(folder, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+    world_remove(folder);
     return failed;
 }

@@ -2,12 +2,10 @@
  *
  * What the driver queues for a slow reader arrives whole and in order, also if more is queued while a part has left.
  */
+#include "plain_socket.h"
 #include "world.h"
 
 #include "driver/driver.h"
-
-#include <netinet/in.h>
-#include <unistd.h>
 
 #define STREAM 1000000 /* no id of the node, so only the test writes to it */
 #define PART_BYTES ((size_t)8 << 20)
@@ -18,8 +16,9 @@ static size_t received;
 static int listen_slowly(struct hearsay_address *address)
 {
     struct sockaddr_in in = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
-    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &(int){65536}, sizeof(int)), 0);
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    plain_unblock(fd);
+    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_RCVBUF, (const void *)&(int){65536}, sizeof(int)), 0);
     assert_int_equal(bind(fd, (struct sockaddr *)&in, sizeof in), 0);
     assert_int_equal(listen(fd, 1), 0);
 
@@ -33,7 +32,7 @@ static void read_some(uv_poll_t *poll, int status, int events)
     static uint8_t bytes[65536];
     (void)status, (void)events;
 
-    ssize_t size = read(*(int *)poll->data, bytes, sizeof bytes);
+    ssize_t size = recv(*(int *)poll->data, (void *)bytes, sizeof bytes, 0);
     assert_in_range(size, 1, sizeof content - received);
     assert_int_equal(memcmp(bytes, content + received, (size_t)size), 0);
     received += (size_t)size;
@@ -53,7 +52,7 @@ static void output_joins_a_queue_that_is_partly_sent(void **state)
     world_until(w, (reader = accept(listener, NULL, NULL)) >= 0);
 
     uv_poll_t poll = {.data = &reader};
-    assert_int_equal(uv_poll_init(&w->loop, &poll, reader), 0);
+    assert_int_equal(uv_poll_init_socket(&w->loop, &poll, reader), 0);
     uv_poll_start(&poll, UV_READABLE, read_some);
 
     for (size_t sent = 0; sent < sizeof content; sent += PART_BYTES) {
@@ -66,8 +65,8 @@ static void output_joins_a_queue_that_is_partly_sent(void **state)
 
     uv_close((uv_handle_t *)&poll, NULL);
     uv_run(&w->loop, UV_RUN_NOWAIT);
-    close(reader);
-    close(listener);
+    plain_close(reader);
+    plain_close(listener);
 }
 
 int main(void)

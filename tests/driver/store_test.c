@@ -162,10 +162,8 @@ static void the_store_is_lived_again_from_the_tape(void **state)
 {
     struct world *w = *state;
     struct hearsay_tape_result result;
-    char path[] = "/tmp/hearsay-tape-XXXXXX", error[256] = "";
-    int fd = mkstemp(path);
-    assert_true(fd >= 0);
-    close(fd);
+    char path[WORLD_PATH_MAX], error[256] = "";
+    world_make_file(path);
     struct told *a = start(w, true, path);
     struct hearsay_entry entry = {.key = bytes("old"), .value = bytes("gold"), .version = {(uint64_t)1700000000000 << 16, 7}};
     assert_int_equal(hearsay_uv_store_load(a->uv, &entry), HEARSAY_OK);

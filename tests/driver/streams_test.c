@@ -3,18 +3,16 @@
  * Connections from people who mean no good, or have bad luck: too many, too slow, half closed, refused, and a process that has no
  * descriptors left.
  */
+#include "plain_socket.h"
 #include "world.h"
 
-#include <arpa/inet.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <hearsay/inspect.h>
-#include <netinet/in.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
+
+#ifndef _WIN32
 #include <sys/resource.h>
-#include <unistd.h>
+#endif
 
 static struct sockaddr_in place_of(struct told *told)
 {
@@ -28,18 +26,18 @@ static struct sockaddr_in place_of(struct told *told)
 static int call(struct told *told)
 {
     struct sockaddr_in in = place_of(told);
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
     assert_true(fd >= 0);
     assert_int_equal(connect(fd, (struct sockaddr *)&in, sizeof in), 0); /* the backlog takes it */
-    fcntl(fd, F_SETFL, O_NONBLOCK);
+    plain_unblock(fd);
     return fd;
 }
 
 static bool is_over(int fd)
 {
     char byte;
-    ssize_t size = recv(fd, &byte, 1, MSG_DONTWAIT | MSG_PEEK);
-    return size == 0 || (size < 0 && errno != EAGAIN);
+    ssize_t size = recv(fd, &byte, 1, MSG_PEEK);
+    return size == 0 || (size < 0 && !plain_would_block());
 }
 
 static size_t count_over(const int *fds, size_t count)
@@ -78,7 +76,7 @@ static void streams_are_capped_and_the_slow_are_closed(void **state)
     hearsay_get_stats(hearsay_uv_node(a->uv), &stats);
     assert_int_equal(stats.streams, 0);
     for (size_t i = 0; i < 30; i++) {
-        close(fds[i]);
+        plain_close(fds[i]);
     }
     struct told *b = world_node(w, 1, "b", "127.44.1.2:0");
     world_join(b, a);
@@ -106,15 +104,15 @@ static void rubbish_and_silence_end_streams_without_harm(void **state)
     struct world *w = *state;
     struct told *a = start_small(w, 8, 500);
     int rubbish = call(a), half = call(a), gone = call(a);
-    assert_int_equal(write(rubbish, "\xffGET / HTTP/1.1\r\n\r\n", 19), 19);
+    assert_int_equal(send(rubbish, "\xffGET / HTTP/1.1\r\n\r\n", 19, 0), 19);
     assert_int_equal(shutdown(half, SHUT_WR), 0);
-    close(gone);
+    plain_close(gone);
     world_until(w, is_over(rubbish) && is_over(half));
     struct hearsay_stats stats;
     hearsay_get_stats(hearsay_uv_node(a->uv), &stats);
     assert_int_equal(stats.streams, 0);
-    close(rubbish);
-    close(half);
+    plain_close(rubbish);
+    plain_close(half);
 }
 
 /* A caller that has said all it has to say and only listens still gets its answer. */
@@ -131,12 +129,12 @@ static void a_half_closed_caller_is_answered(void **state)
     assert_non_null(inspection);
     struct hearsay_bytes request = hearsay_inspect_request(inspection);
     int fd = call(a);
-    assert_int_equal(write(fd, request.data, request.size), request.size);
+    assert_int_equal(send(fd, (const void *)request.data, request.size, 0), request.size);
     assert_int_equal(shutdown(fd, SHUT_WR), 0);
     while (status == HEARSAY_INSPECT_MORE) {
         struct pollfd ready = {.fd = fd, .events = POLLIN};
-        world_until(w, poll(&ready, 1, 0) == 1);
-        ssize_t size = recv(fd, buffer, sizeof buffer, MSG_DONTWAIT);
+        world_until(w, plain_poll(&ready, 1, 0) == 1);
+        ssize_t size = recv(fd, (void *)buffer, sizeof buffer, 0);
         assert_true(size >= 0);
         status = hearsay_inspect_feed(inspection, buffer, (size_t)size);
     }
@@ -145,13 +143,13 @@ static void a_half_closed_caller_is_answered(void **state)
     assert_string_equal(member.name, "a");
     world_until(w, is_over(fd));
     hearsay_inspect_destroy(inspection);
-    close(fd);
+    plain_close(fd);
 }
 
 static bool has_answer(int fd)
 {
     char byte;
-    return recv(fd, &byte, 1, MSG_DONTWAIT | MSG_PEEK) == 1;
+    return recv(fd, &byte, 1, MSG_PEEK) == 1;
 }
 
 /* On a busy machine callers read their answers late. Until then their connections take places. */
@@ -166,16 +164,17 @@ static void callers_who_do_not_close_make_room_for_others(void **state)
     int fds[60];
     for (size_t i = 0; i < 60; i++) {
         fds[i] = call(a);
-        assert_int_equal(write(fds[i], request.data, request.size), request.size);
+        assert_int_equal(send(fds[i], (const void *)request.data, request.size, 0), request.size);
         world_until(w, has_answer(fds[i]));
     }
     for (size_t i = 0; i < 60; i++) {
         assert_true(has_answer(fds[i])); /* nobody lost it */
-        close(fds[i]);
+        plain_close(fds[i]);
     }
     hearsay_inspect_destroy(inspection);
 }
 
+#ifndef _WIN32 /* it has no such limit */
 static void count_passes(uv_prepare_t *prepare)
 {
     ++*(unsigned *)prepare->data;
@@ -191,7 +190,7 @@ static void no_descriptors_left_does_not_spin(void **state)
     uv_prepare_t prepare;
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), next = dup(fd);
     world_run(w, 100);
-    close(next);
+    plain_close(next);
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &was), 0);
     none = (struct rlimit){.rlim_cur = (rlim_t)next, .rlim_max = was.rlim_max};
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
@@ -209,8 +208,9 @@ static void no_descriptors_left_does_not_spin(void **state)
     assert_true(hearsay_counters(hearsay_uv_node(a->uv))->descriptor_shortages > 0);
     assert_int_equal(hearsay_counters(hearsay_uv_node(a->uv))->streams_in, 0);
     world_until(w, hearsay_counters(hearsay_uv_node(a->uv))->streams_in == 1);
-    close(fd);
+    plain_close(fd);
 }
+#endif
 
 static void a_refused_connection_is_reported(void **state)
 {
@@ -238,7 +238,9 @@ int main(void)
         STREAMS_TEST(rubbish_and_silence_end_streams_without_harm),
         STREAMS_TEST(a_half_closed_caller_is_answered),
         STREAMS_TEST(callers_who_do_not_close_make_room_for_others),
+#ifndef _WIN32
         STREAMS_TEST(no_descriptors_left_does_not_spin),
+#endif
         STREAMS_TEST(a_refused_connection_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,15 +3,14 @@
  * A member asks for a large value many times and does not read. The driver reports what waits, so the node answers only as fast as the
  * member reads.
  */
+#include "plain_socket.h"
 #include "world.h"
 
 #include "driver/driver.h"
 #include "core/store/entry.h"
 #include "core/wire/frames.h"
 
-#include <arpa/inet.h>
 #include <time.h>
-#include <unistd.h>
 
 enum { VALUE_BYTES = 1 << 20, FETCHES = 40 };
 
@@ -25,7 +24,7 @@ static void send_message(int fd, enum store_message_kind kind, enum store_messag
     writer_put(&w, body.data, body.size);
     store_message_end(&w, begun);
     assert_true(frames_seal(&(struct envelope){0}, writer_bytes(&w), &frame));
-    assert_int_equal(write(fd, frame.data, frame.size), frame.size);
+    assert_int_equal(send(fd, (const void *)frame.data, frame.size, 0), frame.size);
     buffer_deinit(&frame);
 }
 
@@ -39,6 +38,7 @@ static int connect_to(struct told *node)
     assert_int_equal(bind(fd, (struct sockaddr *)&place, sizeof place), 0);
     place.sin_port = htons(bound.port);
     assert_int_equal(connect(fd, (struct sockaddr *)&place, sizeof place), 0);
+    plain_unblock(fd);
     return fd;
 }
 
@@ -46,7 +46,7 @@ static size_t read_so_far(int fd)
 {
     static char room[65536];
     static size_t all;
-    for (ssize_t size; (size = recv(fd, room, sizeof room, MSG_DONTWAIT)) > 0;) {
+    for (ssize_t size; (size = recv(fd, room, sizeof room, 0)) > 0;) {
         all += (size_t)size;
     }
     return all;
@@ -79,7 +79,7 @@ static void answers_wait_for_the_reader(void **state)
     world_run(w, 200);
     assert_in_range(a->uv->connections.queued, 1, 3 * VALUE_BYTES);
     world_until(w, read_so_far(fd) >= (size_t)FETCHES * VALUE_BYTES);
-    close(fd);
+    plain_close(fd);
 }
 
 int main(void)

@@ -137,6 +137,48 @@ void world_run(struct world *w, unsigned ms)
     }
 }
 
+static void make_template(char path[WORLD_PATH_MAX])
+{
+    size_t size = WORLD_PATH_MAX - 32;
+    assert_int_equal(uv_os_tmpdir(path, &size), 0);
+    snprintf(path + size, 32, "/hearsay-driver-XXXXXX");
+}
+
+void world_make_folder(char path[WORLD_PATH_MAX])
+{
+    uv_fs_t request;
+    make_template(path);
+    assert_int_equal(uv_fs_mkdtemp(nullptr, &request, path, nullptr), 0);
+    snprintf(path, WORLD_PATH_MAX, "%s", request.path);
+    uv_fs_req_cleanup(&request);
+}
+
+void world_make_file(char path[WORLD_PATH_MAX])
+{
+    uv_fs_t request;
+    make_template(path);
+    int fd = uv_fs_mkstemp(nullptr, &request, path, nullptr);
+    assert_true(fd >= 0);
+    snprintf(path, WORLD_PATH_MAX, "%s", request.path);
+    uv_fs_req_cleanup(&request);
+    assert_int_equal(uv_fs_close(nullptr, &request, fd, nullptr), 0);
+}
+
+void world_remove(const char *path)
+{
+    uv_fs_t list, request;
+    bool is_folder = uv_fs_scandir(nullptr, &list, path, 0, nullptr) >= 0;
+    for (uv_dirent_t entry; is_folder && uv_fs_scandir_next(&list, &entry) == 0;) {
+        char inner[2 * WORLD_PATH_MAX];
+        snprintf(inner, sizeof inner, "%s/%s", path, entry.name);
+        world_remove(inner);
+    }
+    uv_fs_req_cleanup(&list);
+
+    assert_int_equal((is_folder ? uv_fs_rmdir : uv_fs_unlink)(nullptr, &request, path, nullptr), 0);
+    uv_fs_req_cleanup(&request);
+}
+
 enum hearsay_status world_status(struct told *told, const char *name)
 {
     struct hearsay_member member;

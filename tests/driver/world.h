@@ -69,6 +69,14 @@ void world_join_text(struct told *told, const char *peer);
 void world_run(struct world *w, unsigned ms);
 void world_guard(struct world *w, unsigned ms);
 
+#define WORLD_PATH_MAX 300
+
+/* These create a folder or an empty file with a new name among the system's temporary files. */
+void world_make_folder(char path[WORLD_PATH_MAX]);
+void world_make_file(char path[WORLD_PATH_MAX]);
+/* Removes a file, or a folder with all its contents. */
+void world_remove(const char *path);
+
 enum hearsay_status world_status(struct told *told, const char *name);
 
 #endif
