@@ -68,7 +68,7 @@ def the_handler_line_for_nginx_writes_the_list_and_asks_for_a_reload(stage):
     need("jq")
     work = stage.work
     install_script("ask-systemd", work / "bin", {"/run/hearsay": work})
-    [line] = [line for line in GUIDE.splitlines() if "write-upstreams" in line]
+    [line] = [line for line in GUIDE.splitlines() if "=write-upstreams" in line]
     (work / "lb.json").write_text(line.replace("/srv/lb", str(work)))
     agent = Agent(stage, "n1", 1, "--config-file", f"{work}/lb.json").start(PATH=f"{work}/bin:{ROOT}/examples/nginx:{os.environ['PATH']}")
     agent.register({"name": "shop", "port": 8000})
