@@ -364,6 +364,61 @@ STORY(a_large_event_sets_out_before_the_next_round)
     expect_few_late(c, late, 20);
 }
 
+/* ---- an old event from Serf ---- */
+
+static void n3_is_like_serf(struct story *, struct hearsay_options *o, unsigned number)
+{
+    if (number == 3) {
+        hearsay_options_memberlist(o);
+        hearsay_options_protocol(o, HEARSAY_SERF);
+    }
+}
+
+/* n2 misses an event, and then learns its number, but cannot ask for it. n4 joins n2 after the pause, and then reaches only Serf. */
+static void join_a_seed_that_has_missed_an_event(struct story *c, span pause)
+{
+    start_with(c, 3, n3_is_like_serf);
+    send_event(c, n3, "first", ""); /* from now on, n1's numbers are below the Lamport clock */
+    send_event(c, n3, "second", "");
+    advance(c, seconds(10));
+
+    cut(c, n2, everyone);
+    send_event(c, n1, "old", "");
+    advance(c, seconds(3));
+
+    mend(c);
+    cut(c, n2, n3);
+    cut_one_way(c, n2, n1);
+    hearsay_flush_events(host_of(c, n1)->node, host_now(host_of(c, n1)));
+    host_drain(host_of(c, n1));
+    advance(c, ms(5));
+
+    mend(c);
+    advance(c, pause);
+    start_apart(c, 1);
+    partition(c, n1 | n3, n2 | n4);
+    join(c, n4, n2);
+    expect_joined_within(c, seconds(1), n4);
+
+    mend(c);
+    cut(c, n4, n1 | n2);
+    join(c, n4, n3);
+}
+
+STORY(a_newcomer_gets_no_old_event_from_serf)
+{
+    join_a_seed_that_has_missed_an_event(c, 0);
+    advance(c, seconds(310));
+    expect_heard_times(c, n4, "old", 0);
+}
+
+STORY(a_seed_that_has_caught_up_keeps_old_events_from_a_newcomer)
+{
+    join_a_seed_that_has_missed_an_event(c, seconds(10));
+    advance(c, seconds(310));
+    expect_heard_times(c, n4, "old", 0);
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);
