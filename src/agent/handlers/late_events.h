@@ -14,7 +14,7 @@
 /* Validation keeps only large events, and gets all of those after a restart, so the two can share a reader. An agent drops the events of
  * a reader that it does not know, so a new one would lose them in a rollback after a crash. */
 constexpr uint64_t LATE_READER = VALIDATION_READER;
-constexpr uint32_t LATE_EVENTS_MAX = 4096; /* so many end the wait */
+constexpr uint32_t LATE_EVENTS_MAX = 4096;  /* so many end the wait */
 constexpr size_t LATE_BYTES_MAX = 64 << 20; /* and so do payloads of this size in all */
 
 struct late_events {
@@ -24,7 +24,7 @@ struct late_events {
     /* 0, unless this node may just have lost packets. Even a fresh event can then be ahead of earlier writes and events, and the quiet
      * time counts only from the returned time, which is now or later. */
     uint64_t (*recovered_at)(void *context);
-    bool (*was_frozen)(void *context); /* has the process only just resumed? */
+    bool (*was_frozen)(void *context);      /* has the process only just resumed? */
     uint64_t (*returned_at)(void *context); /* when the node last started, recovered, or met a member */
     void *context;
     struct event_journal *journal; /* may be nullptr */

@@ -100,7 +100,8 @@ static void note_answered(struct recent_write *w, const struct hearsay_event *re
 void recent_writes_on_report(struct agent *agent, const struct hearsay_event *report, bool is_for_client)
 {
     if (!report->is_ok && report->member.name != nullptr) {
-        log_put(LOG_WARN, "agent: %s has not confirmed a write within %u s, so its handlers may read an old value; check its disk and store",
+        log_put(LOG_WARN,
+                "agent: %s has not confirmed a write within %u s, so its handlers may read an old value; check its disk and store",
                 report->member.name, STORE_CONFIRM_MS / 1000);
     }
 

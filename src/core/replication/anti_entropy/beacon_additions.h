@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * What purges, clocks and fills add to the comparison of roots in beacons.c. Each question names the textbook's answer. To follow the textbook,
- * assume that answer, and skip the notifications, whose names contain "_on_".
+ * What purges, clocks and fills add to the comparison of roots in beacons.c. Each question names the textbook's answer. To follow the
+ * textbook, assume that answer, and skip the notifications, whose names contain "_on_".
  */
 #ifndef HEARSAY_REPLICATION_BEACON_ADDITIONS_H
 #define HEARSAY_REPLICATION_BEACON_ADDITIONS_H

@@ -8,7 +8,7 @@
 #include "core/replication/anti_entropy/session.h"
 #include "core/store/deletes/purge.h"
 
-#define FILL_RATIO 8          /* who has so many times less asks for ranges */
+#define FILL_RATIO 8 /* who has so many times less asks for ranges */
 #define FILL_LEAST 64
 #define FILL_BYTES (256u << 10)
 #define FILL_RANGES 16
@@ -57,8 +57,8 @@ static void ask_for_ranges(struct session *s, struct turn *turn)
     struct talk t;
     s->is_filling = true;
     for (uint64_t i = FILL_RANGES; i-- > 0;) { /* on a stack: the first goes first */
-        struct store_message_range range = {i * (UINT64_MAX / FILL_RANGES + 1), i * (UINT64_MAX / FILL_RANGES + 1) + UINT64_MAX / FILL_RANGES,
-                                     FILL_BYTES};
+        struct store_message_range range = {i * (UINT64_MAX / FILL_RANGES + 1),
+                                            i * (UINT64_MAX / FILL_RANGES + 1) + UINT64_MAX / FILL_RANGES, FILL_BYTES};
         if (session_begin_asks(&t, s, turn, &session)) {
             talk_range(&t, &range);
             talk_end(&t, true);
