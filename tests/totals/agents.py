@@ -6,6 +6,7 @@ import json
 import re
 import signal
 import sys
+from base64 import b64decode
 from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(1, f"{sys.path[0]}/../http")
@@ -45,6 +46,18 @@ def a_lone_agent_keeps_its_counts_on_disk_but_not_its_gauges(stage):
     a.start()
     assert (a.run("counter get", "hits"), a.run("gauge get", "load")) == ("7\n", "0\n")
     within("the old gauge is deleted", lambda: "_gauge/" not in a.run("kv list"))
+
+
+def a_new_share_does_not_inherit_a_time_to_live(stage):
+    a = start(stage, 1, "--data-dir", str(stage.work / "data"))
+    a.run("counter add", "--ttl", "1h", "hits")
+    a.run("counter add", "hits")
+    a.stop()
+
+    assert a.start().run("counter add", "hits", "5") == "7\n"
+    within("both shares have a key", lambda: a.run("kv list").count("_counter/hits/") == 2)
+    shares = map(json.loads, a.run("kv export").splitlines())
+    assert {b64decode(share["value"]): "ttl_s" in share for share in shares} == {b"2": True, b"5": False}
 
 
 def a_gauge_counts_the_living(stage):
@@ -231,4 +244,4 @@ play_side_by_side([workers_lose_no_count_in_a_rolling_restart, a_lone_agent_keep
                    a_full_store_refuses_a_new_name_at_once, a_read_says_that_the_store_is_incomplete,
                    a_token_needs_the_rights_of_the_keys, a_gauge_can_be_deleted_and_can_expire,
                    a_delete_drops_the_counts_that_are_not_written_yet, a_number_alone_is_no_name,
-                   an_error_quotes_only_the_start_of_its_input])
+                   an_error_quotes_only_the_start_of_its_input, a_new_share_does_not_inherit_a_time_to_live])
