@@ -7,11 +7,12 @@
 import base64
 import json
 import os
+import re
 import signal
 import sys
 
 sys.path.insert(1, f"{sys.path[0]}/../lib")
-from stage import NET, Agent, Stage, play_side_by_side, within
+from stage import NET, Agent, Stage, call, play_side_by_side, within
 from tracing import failing, need_attaching
 
 OLD = base64.b64encode(bytes([1]) * 32).decode()
@@ -31,6 +32,15 @@ def a_long_path_cuts_the_advice_on_a_damaged_store(stage: Stage) -> None:
         file.write(b"\xff" * store.stat().st_size)
     said = next(filter(None, (agent.call("kv put", f"key/{i}", "new").stderr for i in range(0, 10000, 500))))
     assert "`hearsay kv backup` before a restart" in said and "from the other members" not in said, said
+
+
+def a_path_that_is_too_long_for_sqlite_is_refused_without_a_cause(stage: Stage) -> None:
+    """SQLite takes about 500 bytes, and says only that it is "unable to open database file". The path pushes even that out of the 512 bytes
+    of `error` in run_process of src/agent/process/process.c."""
+    folder = stage.work.joinpath(*["long" * 25] * 6)
+    folder.mkdir(parents=True)
+    done = call([sys.argv[1], "agent", *Agent(stage, "a", 1, "--data-dir", str(folder)).flags])
+    assert done.returncode == 1 and re.fullmatch(r"agent: cannot open the store [^:]*\n", done.stderr), done
 
 
 def an_evicted_agent_serves_stale_keys_if_its_mark_could_not_be_removed(stage: Stage) -> None:
@@ -73,4 +83,5 @@ def an_event_overtakes_a_write_whose_disk_is_slower_than_the_head_start(stage: S
 
 
 play_side_by_side([an_event_overtakes_a_write_whose_disk_is_slower_than_the_head_start,
-                   a_long_path_cuts_the_advice_on_a_damaged_store, an_evicted_agent_serves_stale_keys_if_its_mark_could_not_be_removed])
+                   a_long_path_cuts_the_advice_on_a_damaged_store, an_evicted_agent_serves_stale_keys_if_its_mark_could_not_be_removed,
+                   a_path_that_is_too_long_for_sqlite_is_refused_without_a_cause])
