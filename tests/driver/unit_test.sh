@@ -119,6 +119,11 @@ inside ln -s /dev/null "$originals/http-read.token"
 load_token_with ExecStartPre= 'ExecStartPre=+/usr/bin/install -m 600 /etc/hearsay.token /etc/vault/fetched.token'
 inside grep -qx kept /run/hearsay/rpc.token || fail 'the start lacks the fetched token'
 
+# the link may lead nowhere until then, as after a boot
+inside rm /etc/vault/fetched.token
+load_token_with 'ExecStartPre=+/usr/bin/install -m 600 /etc/hearsay.token /etc/vault/fetched.token'
+inside grep -qx kept /run/hearsay/rpc.token || fail 'the start lacks the token whose link was broken'
+
 # a drop-in may be removed without a daemon-reload
 inside sh -c 'rm /etc/systemd/system/hearsay.service.d/token.conf && systemctl restart hearsay' 2>"$work/out" || show 'it does not start without the drop-in'
 inside rm "$originals/rpc.token"

@@ -33,7 +33,7 @@ class Service(Agent):
         for folder in self.etc, self.root / "lib/hearsay", self.root / "bin", self.root / "state":
             folder.mkdir(parents=True)
 
-        self.unit, self.credentials = self.fill("hearsay.service.in"), {}
+        self.unit, self.last_drop_in, self.credentials = self.fill("hearsay.service.in"), self.fill("secrets.conf.in"), {}
         (self.root / "bin/hearsay").symlink_to(PROGRAM)
         scripts = {"lib/hearsay/service": self.fill("service.sh.in"), "bin/systemctl": f"#!/bin/sh\ncat {self.root}/unit\n",
                    "bin/setpriv": SAME_USER}
@@ -68,7 +68,8 @@ class Service(Agent):
         self.credentials.update(credentials)
 
     def use_older_unit(self):
-        """An administrator's copy of the unit of 0.15.0."""
+        """An administrator's copy of the unit of 0.15.0, which the package's drop-in does not reach."""
+        self.last_drop_in = ""
         self.unit = re.sub(r"^ExecStartPre=.*", "", self.unit, flags=re.M)
         for name in SECRETS:
             content = (self.etc / name).read_text() if (self.etc / name).exists() else "\n"
@@ -76,7 +77,8 @@ class Service(Agent):
 
     def run_lines(self, setting, **variables):
         (self.root / "unit").write_text(self.unit)
-        return self.shell("\n".join(re.findall(rf"^{setting}=\+?(.*)", self.unit, re.M)), **variables)
+        lines = re.findall(rf"^{setting}=(-?)\+?(.*)", self.unit + self.last_drop_in, re.M)
+        return self.shell("\n".join(f"{command} || :" if may_fail else command for may_fail, command in lines), **variables)
 
     def prepare(self):
         for folder in self.root / "run", self.root / "credentials":
@@ -214,8 +216,14 @@ def a_secret_that_cannot_be_copied_stops_the_start(stage):
 def a_secret_that_a_drop_in_fetches_is_used(stage):
     a = Service(stage)
     a.add_drop_in(f"ExecStartPre=+echo fetched >{a.etc}/http.token")
-    a.add_drop_in(a.fill("secrets.conf.in"))
     assert a.start().accepts("fetched") and not a.accepts("another")
+
+
+def so_is_one_whose_link_leads_nowhere_until_it_is_fetched(stage):
+    a, in_memory = Service(stage), stage.work / "fetched.token"
+    (a.etc / "http-read.token").symlink_to(in_memory)
+    a.add_drop_in(f"ExecStartPre=+echo fetched >{in_memory}")
+    assert a.start().accepts("fetched")
 
 
 def a_drop_in_that_was_removed_hides_no_later_one(stage):
@@ -411,6 +419,7 @@ play_side_by_side([
     every_secret_is_copied_also_under_incus,
     a_secret_that_cannot_be_copied_stops_the_start,
     a_secret_that_a_drop_in_fetches_is_used,
+    so_is_one_whose_link_leads_nowhere_until_it_is_fetched,
     a_drop_in_that_was_removed_hides_no_later_one,
     blank_files_are_no_secrets,
     a_line_that_incus_has_cancelled_still_wins_or_stops_the_start,
