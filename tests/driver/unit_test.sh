@@ -107,6 +107,13 @@ inside sed -i s/a1/b2/ "$settings"
 inside systemctl reload hearsay 2>/dev/null && show 'a reload succeeds although it cannot follow a specifier'
 inside hearsay members --rpc-auth kept | grep -q rack=b2 || show 'the reload has lost the token, or has not applied the tag'
 
+# so does one after a token in the environment has changed, also with an ExecStart= of the administrator's
+write_token HEARSAY_RPC_AUTH=first /etc/hearsay.env
+load_token_with EnvironmentFile=/etc/hearsay.env ExecStart= 'ExecStart=hearsay agent --bind 127.0.0.1 --data-dir /var/lib/hearsay'
+inside systemctl reload hearsay || show 'it does not reload with an unchanged environment'
+write_token HEARSAY_RPC_AUTH=second /etc/hearsay.env
+inside systemctl reload hearsay 2>/dev/null && show 'a reload succeeds although the old token of the environment still works'
+
 # the file counts under Incus, and if systemd keeps the runtime directory in another place
 for line in LoadCredential= RuntimeDirectoryPreserve=yes; do
     renews_token "$line" "$originals/rpc.token"

@@ -311,6 +311,11 @@ def a_reload_fails_after_the_rest_if_a_token_in_the_environment_has_changed(stag
     assert a.restart().reload().returncode == 0 and a.accepts("second")
 
 
+def a_token_that_a_wrapper_adds_to_the_environment_fails_no_reload(stage):
+    a = Service(stage).start(HEARSAY_HTTP_READ_TOKEN="from-a-vault")
+    assert a.reload().returncode == 0 and a.accepts("from-a-vault")
+
+
 def the_credentials_of_other_programs_do_not_matter(stage):
     a = Service(stage)
     a.add_drop_in("ImportCredential=shop.*", "LoadCredential=shop:/etc/%H", "# LoadCredential=http.token:/etc/%H", shop="secret")
@@ -426,6 +431,7 @@ play_side_by_side([
     an_older_unit_works_but_does_not_start_without_its_secrets,
     a_reload_that_cannot_renew_a_credential_keeps_it_and_fails_after_the_rest,
     a_reload_fails_after_the_rest_if_a_token_in_the_environment_has_changed,
+    a_token_that_a_wrapper_adds_to_the_environment_fails_no_reload,
     the_credentials_of_other_programs_do_not_matter,
     a_reload_takes_a_credential_that_was_set_anew,
     the_removed_file_of_a_drop_in_revives_no_older_token,
