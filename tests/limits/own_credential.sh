@@ -9,7 +9,6 @@
 . "$(dirname "$0")/../driver/container.sh"
 
 container_open
-[ "$(systemctl --version | awk '{ print $2; exit }')" -ge 257 ] || skip 'needs systemd 257'
 "$(dirname "$0")/../lib/install.sh" "$1" "$root" || fail 'meson install'
 mkdir -p "$root/etc/systemd/system/hearsay.service.d"
 printf '%s\n' '[Service]' LoadCredential=mine:/etc/mine.token Environment=HEARSAY_RPC_AUTH=@%d/mine \
@@ -28,7 +27,11 @@ act 'it starts' inside systemctl start hearsay
 
 write_token second
 act 'the reload succeeds' inside systemctl reload hearsay
-accepts first || fail 'the reload has ended the old token'
+if [ "$(systemctl --version | awk '{ print $2; exit }')" -ge 257 ]; then
+    accepts first || fail 'the reload has ended the old token'
+else
+    accepts second || fail 'the reload has not taken the new token'
+fi
 
 act 'it restarts' inside systemctl restart hearsay
 accepts second || fail 'the restart has not taken the new token'
