@@ -650,3 +650,23 @@ STORY(a_lone_node_that_a_cluster_invites_skips_its_events)
     advance(c, seconds(60));
     expect_heard_times(c, n3, "old", 0);
 }
+
+static void with_replay(struct story *, struct hearsay_options *o, unsigned)
+{
+    o->replay_on_join = 1;
+}
+
+STORY(a_lone_seed_that_replays_gets_the_events_from_before_its_start)
+{
+    start_apart(c, 1);
+    send_event(c, n1, "old", "");
+    advance(c, seconds(30));
+    start_apart_with(c, 1, with_replay);
+    advance(c, seconds(30));
+
+    send_event(c, n1, "new", "");
+    join(c, n1, n2);
+    advance(c, seconds(60));
+    expect_heard_times(c, n2, "old", 1);
+    expect_heard_times(c, n2, "new", 1);
+}
