@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 static constexpr int EXIT_CANNOT_RUN = 127;
+static constexpr int SIGNAL_CANCEL = SIGUSR1; /* from the drain to its guardian. Any other is meant for the whole process group */
 
 static sigset_t caught, blocked_before;
 
@@ -57,6 +58,7 @@ void drain_catch_signals()
     sigemptyset(&caught);
     sigaddset(&caught, SIGINT);
     sigaddset(&caught, SIGTERM);
+    sigaddset(&caught, SIGNAL_CANCEL);
     sigaddset(&caught, SIGCHLD);
     (void)signal(SIGCHLD, SIG_DFL); /* while it is ignored, a child leaves no exit code */
 
@@ -86,7 +88,7 @@ void drain_pause(struct drain *d, uint64_t ms)
     d->signal = number;
     bool is_from_keyboard = number == SIGINT && info.si_code == SI_KERNEL; /* then the child has got it too */
     if (d->child != 0 && !is_from_keyboard) {
-        (void)kill(d->child, SIGTERM);
+        (void)kill(d->child, SIGNAL_CANCEL);
     }
 }
 
@@ -97,16 +99,16 @@ static int code_of(int status)
 
 /* ---- the guardian ---- */
 
-static void end_with(pid_t parent)
+static void end_with(pid_t parent, int number)
 {
-    if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() != parent) {
+    if (prctl(PR_SET_PDEATHSIG, number) == 0 && getppid() != parent) {
         _exit(EXIT_FAILED);
     }
 }
 
 [[noreturn]] static void become(char **command, pid_t parent)
 {
-    end_with(parent);
+    end_with(parent, SIGTERM);
     drain_release_signals();
     execvp(command[0], command);
     command_fail("cannot run %s: %s", command[0], strerror(errno));
@@ -120,6 +122,13 @@ static void note_step(void *found, pid_t pid)
         char id[16];
         snprintf(id, sizeof id, "%d", (int)pid);
         json_object_set_new(found, id, json_integer(pid));
+    }
+}
+
+static void note_step_of_other_group(void *found, pid_t pid)
+{
+    if (getpgid(pid) != getpgid(0)) {
+        note_step(found, pid);
     }
 }
 
@@ -157,6 +166,15 @@ static bool end_processes(pid_t command, void (*note)(void *found, pid_t pid), j
     return has_any;
 }
 
+/* timeout(1) and systemd signal the drain first, and its other processes a moment later. */
+static bool await_signal_to_group()
+{
+    sigset_t others = caught;
+    sigdelset(&others, SIGNAL_CANCEL);
+    sigdelset(&others, SIGCHLD);
+    return sigtimedwait(&others, nullptr, &(struct timespec){.tv_nsec = (long)DRAIN_POLL_MS * 1000000}) > 0;
+}
+
 /* Reaps the orphans too, or a script would take a process that has ended for a running one. */
 static void reap_all(struct drain *guardian, int *code)
 {
@@ -171,7 +189,7 @@ static void reap_all(struct drain *guardian, int *code)
 
 [[noreturn]] static void guard(char **command, pid_t parent)
 {
-    end_with(parent);
+    end_with(parent, SIGNAL_CANCEL);
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1);
 
     pid_t self = getpid();
@@ -186,11 +204,19 @@ static void reap_all(struct drain *guardian, int *code)
 
     int code = EXIT_FAILED;
     json_t *told = must(json_object());
+    bool has_ended_steps = false;
     while (guardian.child != 0) {
         struct drain heard = {};
         drain_pause(&heard, DRAIN_POLL_MS);
-        if (heard.signal != 0 && heard.signal != SIGINT) { /* Ctrl-C has reached all of them already */
-            (void)end_processes(guardian.child, note_step, told);
+
+        /* Once a signal has reached the steps, what runs in their place may be the cleanup of a trap. */
+        bool must_end = heard.signal != 0 && heard.signal != SIGINT; /* Ctrl-C has reached all of them already */
+        if (must_end && has_ended_steps) {
+            (void)kill(guardian.child, SIGTERM);
+        } else if (must_end) {
+            bool has_reached_group = guardian.signal != 0 || heard.signal != SIGNAL_CANCEL || await_signal_to_group();
+            (void)end_processes(guardian.child, has_reached_group ? note_step_of_other_group : note_step, told);
+            has_ended_steps = true;
         }
 
         guardian.signal = heard.signal != 0 ? heard.signal : guardian.signal;
