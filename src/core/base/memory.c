@@ -27,12 +27,15 @@ void *memory_zeros(const struct hearsay_allocator *memory, size_t size)
     return p;
 }
 
-void *memory_double(const struct hearsay_allocator *memory, void *array, uint32_t *capacity, uint32_t first, size_t element_size)
+void *memory_grow(const struct hearsay_allocator *memory, void *array, uint32_t *capacity, uint32_t first, size_t element_size)
 {
     uint32_t doubled = *capacity == 0 ? first : *capacity * 2;
-    array = memory_resize(memory, array, doubled * element_size);
-    *capacity = array == NULL ? *capacity : doubled;
-    return array;
+    void *larger = memory_resize(memory, array, doubled * element_size);
+    if (larger == NULL) {
+        return array;
+    }
+    *capacity = doubled;
+    return larger;
 }
 
 void memory_wipe(void *data, size_t size)

@@ -23,9 +23,11 @@ static inline void memory_free(const struct hearsay_allocator *memory, void *old
     }
 }
 
-/* Doubles an array of *capacity elements, or allocates `first` elements. NULL when memory is out; the array and *capacity then stay. */
-[[nodiscard]]
-void *memory_double(const struct hearsay_allocator *memory, void *array, uint32_t *capacity, uint32_t first, size_t element_size);
+/* Makes room for one more element. A full array doubles, and an empty one gets `first` elements. False when memory is out. */
+#define MEMORY_RESERVE(memory, array, count, capacity, first)                                                                              \
+    ((count) < (capacity) || ((array) = memory_grow(memory, array, &(capacity), first, sizeof(typeof(*(array)))), (count) < (capacity)))
+/* For that macro. When memory is out, it returns the old array and leaves *capacity. */
+void *memory_grow(const struct hearsay_allocator *memory, void *array, uint32_t *capacity, uint32_t first, size_t element_size);
 
 /* realloc and free of the C library. */
 extern const struct hearsay_allocator memory_system;

@@ -162,12 +162,8 @@ static void share(struct hearsay_pool *pool, struct identity *i)
         i->number = pool->free_first - 1;
         pool->free_first = (uint32_t)(uintptr_t)pool->items[i->number];
     } else {
-        if (pool->used == pool->capacity) {
-            struct identity **items = memory_double(&pool->memory, pool->items, &pool->capacity, 16, sizeof *items);
-            if (items == NULL) {
-                return;
-            }
-            pool->items = items;
+        if (!MEMORY_RESERVE(&pool->memory, pool->items, pool->used, pool->capacity, 16)) {
+            return;
         }
         i->number = pool->used++;
     }

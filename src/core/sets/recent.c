@@ -24,11 +24,9 @@ static void drop_oldest_change(struct recent_changes *r)
 void recent_add(struct recent_changes *r, const struct hearsay_allocator *memory, const struct recent_change *change)
 {
     bool grows = r->count == r->capacity && r->capacity < CHANGES_MAX;
-    struct recent_change *ring = grows ? memory_double(memory, r->ring, &r->capacity, CHANGES_MIN, sizeof *ring) : NULL;
-    if (ring != NULL) {
+    if (grows && MEMORY_RESERVE(memory, r->ring, r->count, r->capacity, CHANGES_MIN)) {
         /* The changes that had wrapped around move into the new half. */
-        memcpy(ring + r->count, ring, r->first * sizeof *ring);
-        r->ring = ring;
+        memcpy(r->ring + r->count, r->ring, r->first * sizeof *r->ring);
     } else if (r->capacity == 0) {
         return;
     } else if (r->count == r->capacity) {

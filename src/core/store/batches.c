@@ -125,22 +125,6 @@ static bool reserve_views(struct batches *b, uint32_t count)
     return true;
 }
 
-static bool reserve(struct batches *b)
-{
-    if (!reserve_newest(b)) {
-        return false;
-    }
-    if (b->count < b->capacity) {
-        return true;
-    }
-    struct pending *queue = memory_double(b->memory, b->queue, &b->capacity, 16, sizeof *queue);
-    if (queue == NULL) {
-        return false;
-    }
-    b->queue = queue;
-    return true;
-}
-
 static void count_write(struct batches *b, const struct entry *entry, int64_t sign)
 {
     bool is_note = purged_keys_is_note(entry, &(uint64_t){0});
@@ -151,8 +135,10 @@ static void count_write(struct batches *b, const struct entry *entry, int64_t si
 
 bool batches_add(struct batches *b, const struct pending *write)
 {
+    bool has_room = reserve_newest(b) && MEMORY_RESERVE(b->memory, b->queue, b->count, b->capacity, 16);
+
     /* While a batch is out the views are lent to the host: they grow when the next one starts. */
-    if (!reserve(b) || (!b->is_out && !reserve_views(b, b->capacity))) {
+    if (!has_room || (!b->is_out && !reserve_views(b, b->capacity))) {
         return false;
     }
     b->queue[b->count++] = *write;

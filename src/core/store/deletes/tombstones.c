@@ -54,12 +54,8 @@ static struct tombstones_row *add(struct tombstones *t, uint64_t member)
         struct tombstones_row *row = oldest(t);
         memmove(row, row + 1, (size_t)(&t->rows[--t->count] - row) * sizeof *row);
     }
-    if (t->count == t->capacity) {
-        struct tombstones_row *rows = memory_double(t->memory, t->rows, &t->capacity, 8, sizeof *rows);
-        if (rows == NULL) {
-            return NULL;
-        }
-        t->rows = rows;
+    if (!MEMORY_RESERVE(t->memory, t->rows, t->count, t->capacity, 8)) {
+        return NULL;
     }
     uint32_t at = position_of(t, member);
     memmove(&t->rows[at + 1], &t->rows[at], (t->count++ - at) * sizeof *t->rows);
