@@ -19,8 +19,7 @@ static inline bool digest_equal(struct digest a, struct digest b)
 
 struct diff_side {
     const struct merkle *m;
-    uint64_t place;
-    unsigned rank;
+    struct index_cursor cursor;
     bool has_item;
     struct index_item item;
     struct digest digest;
@@ -28,13 +27,14 @@ struct diff_side {
 
 static inline void diff_step(struct diff_side *s, uint64_t last)
 {
-    s->has_item = merkle_next(s->m, &s->place, &s->rank, last, &s->item, &s->digest);
+    s->has_item = merkle_next(s->m, &s->cursor, last, &s->digest);
+    s->item = (struct index_item){s->cursor.place, s->cursor.entry};
 }
 
 static inline void diff_leaf(const struct merkle *a, const struct merkle *b, uint64_t first, uint64_t last, merkle_found found,
                              void *context)
 {
-    struct diff_side x = {.m = a, .place = first}, y = {.m = b, .place = first};
+    struct diff_side x = {.m = a, .cursor.place = first}, y = {.m = b, .cursor.place = first};
     diff_step(&x, last);
     diff_step(&y, last);
     while (x.has_item || y.has_item) {

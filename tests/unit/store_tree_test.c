@@ -388,11 +388,10 @@ static void every_node_of_the_tree_is_the_sum_of_what_is_below(void **state)
             continue;
         }
         unsigned depth = (unsigned)rng_below(&rng, 20);
-        uint64_t first = depth == 0 ? 0 : rng_next(&rng) >> (64 - depth) << (64 - depth), at = first;
+        uint64_t first = depth == 0 ? 0 : rng_next(&rng) >> (64 - depth) << (64 - depth);
         uint64_t last = first | (depth == 0 ? UINT64_MAX : UINT64_MAX >> depth);
-        unsigned rank = 0;
         struct digest sum = {0, 0}, digest;
-        for (struct index_item item; merkle_next(&s.merkle, &at, &rank, last, &item, &digest);) {
+        for (struct index_cursor item = {.place = first}; merkle_next(&s.merkle, &item, last, &digest);) {
             sum = digest_add(sum, digest);
         }
         assert_true(digest_equal(sum, merkle_node(&s.merkle, first, depth)));

@@ -25,9 +25,7 @@ static bool want(struct talk *out, uint64_t place)
 /* Is an entry between these places newer than our tree? Then our prints say nothing about it. */
 static bool has_unsettled(const struct talk *out, uint64_t first, uint64_t last)
 {
-    unsigned rank = 0;
-    struct index_item item;
-    for (uint64_t at = first; index_next_up_to(&out->x->replica->store.index, &at, &rank, last, &item);) {
+    for (struct index_cursor item = {.place = first}; index_next(&out->x->replica->store.index, &item, last);) {
         if (!merkle_is_settled(item.entry)) {
             return true;
         }
@@ -134,12 +132,10 @@ void diff_additions_on_missing(const struct merkle *tree, uint64_t hlc, struct c
 void diff_additions_on_range(struct talk *out, const struct store_message_range *range, struct compare_tally *tally)
 {
     struct store_message_range rest = *range;
-    struct index_item item;
-    unsigned rank = 0;
     const struct index *index = &out->x->replica->store.index;
-    uint64_t at = range->first, bytes = 0, begun = 0, last;
-    index_fetch(index, at, &last);
-    while (index_next_up_to(index, &at, &rank, range->last, &item)) {
+    uint64_t bytes = 0, begun = 0, last;
+    index_fetch(index, range->first, &last);
+    for (struct index_cursor item = {.place = range->first}; index_next(index, &item, range->last);) {
         if (item.place >= begun && last != UINT64_MAX) { /* while those of one bucket are told, the next ones come */
             begun = last + 1;
             index_fetch(index, begun, &last);

@@ -25,7 +25,6 @@ static void count_for_writer(struct dated_ahead *d, const struct entry *entry)
 
 void dated_ahead_scan(struct dated_ahead *d, const struct store *store)
 {
-    struct index_item item;
     if (merkle_epoch_of(d->newest_hlc) <= store->merkle.last_near) {
         *d = (struct dated_ahead){.newest_hlc = d->newest_hlc};
         return;
@@ -36,16 +35,16 @@ void dated_ahead_scan(struct dated_ahead *d, const struct store *store)
 
     d->scanned = store->merkle.horizon;
     for (unsigned i = 0; i < DATED_AHEAD_AT_ONCE; i++) {
-        if (!index_next(&store->index, &d->at, &d->rank, &item)) {
+        if (!index_next(&store->index, &d->cursor, UINT64_MAX)) {
             struct dated_ahead next = {.newest_hlc = d->newest_met, .scanned = d->scanned};
             memcpy(next.found, d->counting, sizeof next.found);
             *d = next;
             return;
         }
-        if (entry_is_live(item.entry)) {
-            dated_ahead_note(d, item.entry->hlc);
-            if (merkle_epoch_of(item.entry->hlc) > store->merkle.last_near) {
-                count_for_writer(d, item.entry);
+        if (entry_is_live(d->cursor.entry)) {
+            dated_ahead_note(d, d->cursor.entry->hlc);
+            if (merkle_epoch_of(d->cursor.entry->hlc) > store->merkle.last_near) {
+                count_for_writer(d, d->cursor.entry);
             }
         }
     }

@@ -15,9 +15,8 @@ struct dated_ahead {
     struct hearsay_dated_ahead found[DATED_AHEAD_WRITERS], counting[DATED_AHEAD_WRITERS]; /* by the last scan and the present one */
     uint64_t newest_hlc;                                                                  /* no value has a later version */
     uint64_t newest_met;                                                                  /* since the present scan began */
-    uint64_t at;                                                                          /* the scan's place in the index */
-    unsigned rank;
-    uint32_t scanned; /* the sealed epoch at the last slice */
+    struct index_cursor cursor;                                                           /* the scan's place in the index */
+    uint32_t scanned;                                                                     /* the sealed epoch at the last slice */
 };
 
 /* The store has taken this version. */

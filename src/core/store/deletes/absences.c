@@ -57,15 +57,14 @@ void absences_on_entry(struct absences *a, struct store *store, uint64_t place, 
 
 static void search(struct absences *a, struct store *store)
 {
-    struct index_item item;
     for (unsigned i = 0; i < ABSENCES_AT_ONCE; i++) {
-        if (a->deleted_hlc < a->searched.from_hlc || !index_next(&store->index, &a->at, &a->rank, &item)) {
+        if (a->deleted_hlc < a->searched.from_hlc || !index_next(&store->index, &a->cursor, UINT64_MAX)) {
             a->searched.to_hlc = 0;
             return;
         }
-        uint64_t hlc = item.entry->hlc < a->searched.from_hlc ? 0 : deleted_at(store, item.place, item.entry);
+        uint64_t hlc = a->cursor.entry->hlc < a->searched.from_hlc ? 0 : deleted_at(store, a->cursor.place, a->cursor.entry);
         if (hlc != 0 && hlc >= a->searched.from_hlc && hlc <= a->searched.to_hlc) {
-            choose(store, item.place, hlc);
+            choose(store, a->cursor.place, hlc);
         }
     }
 }

@@ -23,8 +23,7 @@ struct absences {
     struct absence_span {
         uint64_t from_hlc, to_hlc; /* to_hlc is 0 if there is none */
     } searched, next;
-    uint64_t at;
-    unsigned rank;
+    struct index_cursor cursor;
 };
 
 /* A disk has gone out of reach by to_hlc, and may lack the tombstones from from_hlc on. */
