@@ -52,7 +52,6 @@ void responder_on_ask(struct reconcile *repair, struct turn *turn, uint32_t peer
 {
     struct compare_tally tally = {0};
     struct reader sections = m->sections, body;
-    enum store_message_section_type type;
     struct talk t;
     if (!m->has_session) {
         turn->counters->drop_malformed++;
@@ -71,12 +70,10 @@ void responder_on_ask(struct reconcile *repair, struct turn *turn, uint32_t peer
         talk_status(&t, refusal.status, refusal.retry_ms);
     } else {
         pace_hold_tree(&repair->exchange->pace, repair->replica, turn, RECONCILE_LED_US);
-        while (store_message_next_section(&sections, &type, &body)) {
-            if (type == STORE_MESSAGE_ENTRIES) {
-                uint32_t count = intake_receive(repair->intake, turn, peer, body, INTAKE_FROM_REPAIR);
-                peers_count(repair->peers, peer, (struct peer_traffic){.entries_in = count});
-                tally.work += count;
-            }
+        while (store_message_find_section(&sections, STORE_MESSAGE_ENTRIES, &body)) {
+            uint32_t count = intake_receive(repair->intake, turn, peer, body, INTAKE_FROM_REPAIR);
+            peers_count(repair->peers, peer, (struct peer_traffic){.entries_in = count});
+            tally.work += count;
         }
         tree_diff_answer(&t, m, &tally);
         if (m->has_range && stream != 0) {

@@ -65,9 +65,8 @@ static void check_secret(struct beacons *b, struct turn *turn, uint32_t peer, ui
 static void hear_rows(struct beacons *b, struct turn *turn, uint32_t peer, const struct store_message *m, uint32_t equal)
 {
     struct reader sections = m->sections, body;
-    enum store_message_section_type type;
-    while (store_message_next_section(&sections, &type, &body)) {
-        for (bool is_first = true; type == STORE_MESSAGE_EQUAL && reader_left(&body) >= 12; is_first = false) {
+    while (store_message_find_section(&sections, STORE_MESSAGE_EQUAL, &body)) {
+        for (bool is_first = true; reader_left(&body) >= 12; is_first = false) {
             uint64_t member = reader_u64(&body);
             if (is_first) {
                 check_secret(b, turn, peer, member);
