@@ -4,7 +4,6 @@
  */
 #include "core/replication/anti_entropy/fill.h"
 
-#include "core/replication/anti_entropy/fill_source.h"
 #include "core/replication/anti_entropy/session.h"
 #include "core/store/deletes/purge.h"
 
@@ -13,6 +12,14 @@
 #define FILL_BYTES (256u << 10)
 #define FILL_RANGES 16
 #define FILL_PENDING_MAX 49152 /* writes that wait for our disk */
+
+/* An almost empty node waits this long for the members of its site to report their number of keys. With much less, it would copy the store
+ * from another site needlessly; with much more, a site's first store would start late. */
+#define NEAR_UNKNOWN_US 2000000U
+
+/* It waits this long for the copy to begin from a member of its site that has enough keys. With much less, a busy neighbour would cause a
+ * copy between sites; with much more, a stuck one would keep the node unready. */
+#define NEAR_PATIENCE_US 10000000U
 
 bool fill_is_needed(const struct reconcile *repair, const struct store_message_beacon *beacon)
 {
@@ -39,6 +46,12 @@ bool fill_is_running(const struct reconcile *repair)
     return s != NULL;
 }
 
+static bool is_near_member(const struct members *m, uint32_t slot, const void *sites)
+{
+    return members_is_other_alive(m, slot, NULL) && site_map_is_near(sites, m, slot);
+}
+
+/* Traffic between sites is slow and often billed. If no nearby member starts to deliver in time, the node accepts a remote one. */
 bool fill_prefers_own_site(struct reconcile *repair, struct turn *turn, uint32_t peer, uint64_t offered)
 {
     const struct exchange *e = repair->exchange;
@@ -48,7 +61,18 @@ bool fill_prefers_own_site(struct reconcile *repair, struct turn *turn, uint32_t
     if (repair->deferred_at == 0) {
         repair->deferred_at = turn->now;
     }
-    return fill_source_is_near(e, turn, offered - offered / FILL_RATIO, turn->now - repair->deferred_at, fill_is_running(repair));
+
+    uint64_t waited_us = turn->now - repair->deferred_at;
+    for (uint32_t i = 0; i < e->peers.count; i++) {
+        bool has_enough = e->peers.list[i].standing.reported.keys >= offered - offered / FILL_RATIO;
+        if (has_enough && exchange_is_up(e, i) && !exchange_is_remote(e, i)) {
+            return waited_us < NEAR_PATIENCE_US || fill_is_running(repair);
+        }
+    }
+
+    /* A member of our site may not have told yet what it holds. */
+    return waited_us < NEAR_UNKNOWN_US &&
+           members_choose(&e->membership->members, turn->rng, 1, is_near_member, &e->membership->sites, &(uint32_t){0}) == 1;
 }
 
 static void ask_for_ranges(struct session *s, struct turn *turn)
