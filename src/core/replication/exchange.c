@@ -18,7 +18,7 @@ void exchange_init(struct exchange *exchange, struct turn *turn, struct replica 
 void exchange_deinit(struct exchange *exchange, const struct hearsay_allocator *memory)
 {
     peers_deinit(&exchange->peers, memory);
-    hot_requests_deinit(&exchange->requests, memory);
+    memory_free(memory, exchange->requests.wanted);
     buffer_deinit(&exchange->big);
 }
 

@@ -47,8 +47,6 @@ bool talk_begin(struct talk *t, struct exchange *x, struct turn *turn, uint32_t 
                 const struct store_message_session *session);
 /* Directly after talk_begin, on a stream: there is room for the largest value. False when memory is out. */
 bool talk_make_whole(struct talk *t);
-/* Directly after talk_begin: full messages go to queue() instead of the peer. */
-void talk_divert(struct talk *t, void (*queue)(void *asks, struct turn *turn, struct hearsay_bytes message, size_t session_end), void *asks);
 void talk_beacon(struct talk *t);
 /* When we came with nothing, and rows of the tombstones' table: the one about the peer, and some others by turns. */
 void talk_rows(struct talk *t, bool has_others, uint32_t round);
@@ -63,8 +61,6 @@ bool talk_entry(struct talk *t, const struct entry *entry, uint8_t flags);
 bool talk_is_long(const struct talk *t);
 /* Counts a group of the other side. False: a hard limit is reached, so ignore it. */
 bool talk_takes_group(struct talk *t);
-/* Is nothing in the message so far? */
-bool talk_is_empty(const struct talk *t);
 /* Sends what is there, even if it is only the head when is_needed; of an answer this is the last part. */
 void talk_end(struct talk *t, bool is_needed);
 

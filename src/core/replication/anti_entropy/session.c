@@ -38,6 +38,7 @@ bool session_begin_asks(struct talk *t, struct session *s, struct turn *turn, st
         s->tally.equal_to = 0;
         return false;
     }
-    talk_divert(t, queue_question, s);
+    t->queue = queue_question;
+    t->asks = s;
     return true;
 }

@@ -264,7 +264,7 @@ bool feeds_carry_own(const struct feeds *f, const struct turn *turn)
 
 bool feeds_take_owed(struct feeds *f, struct turn *turn, bool has_own)
 {
-    if (!feeds_are_open(f)) {
+    if (!f->are_open) {
         aim_feeds(f, turn);
         for (unsigned i = 0; i < FEEDS; i++) {
             f->list[i].moved_at = turn->now; /* a lingering feed has not stalled */

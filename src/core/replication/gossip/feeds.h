@@ -47,11 +47,6 @@ bool feeds_take_owed(struct feeds *f, struct turn *turn, bool has_own);
 /* Is a feed moving, while none has sent all writes of this node yet? */
 bool feeds_carry_own(const struct feeds *f, const struct turn *turn);
 
-static inline bool feeds_are_open(const struct feeds *f)
-{
-    return f->are_open;
-}
-
 /* Has a feed failed, stood still or waited for the pace lately? */
 static inline bool feeds_are_troubled(const struct feeds *f, const struct turn *turn)
 {

@@ -137,11 +137,6 @@ void tombstones_on_birth(struct tombstones *t, uint64_t member, uint32_t epoch)
     }
 }
 
-void tombstones_on_row(struct tombstones *t, uint32_t equal, uint64_t member, uint32_t epoch)
-{
-    tombstones_on_equal(t, member, epoch < equal ? epoch : equal);
-}
-
 void tombstones_on_late(struct tombstones *t, uint32_t epoch)
 {
     for (uint32_t i = 0; i < t->count; i++) {
