@@ -40,9 +40,7 @@
 
 static void shorten_interval(struct announcer *a, struct turn *turn, uint64_t interval_us)
 {
-    if (interval_us < a->interval_us) {
-        a->interval_us = interval_us;
-    }
+    a->interval_us = min_u64(a->interval_us, interval_us);
     if (!a->round.is_armed || a->round.at > turn->now + interval_us) {
         timers_set(turn->timers, &a->round, turn->now + interval_us);
     }

@@ -174,12 +174,8 @@ void inventory_note_holder(struct inventory_item *item, struct inventory_holder 
     struct inventory_holder *oldest = item->holders;
     for (struct inventory_holder *h = item->holders; h < item->holders + INVENTORY_HOLDERS; h++) {
         if (h->until != 0 && h->slot == holder.slot) {
-            if (holder.until > h->until) {
-                h->until = holder.until;
-            }
-            if (holder.from > h->from) {
-                h->from = holder.from;
-            }
+            h->until = max_u64(h->until, holder.until);
+            h->from = max_u64(h->from, holder.from);
             return;
         }
         if (h->until < oldest->until) {

@@ -229,9 +229,7 @@ static void on_piece_acked(struct uploads *s, const struct turn *turn, struct up
     uint64_t delay = turn->now - u->sent_at[0] + 1;
     memmove(u->sent_at, u->sent_at + 1, --u->unacked * sizeof u->sent_at[0]);
     u->active_at = turn->now;
-    if (delay < u->round_trip_us) {
-        u->round_trip_us = delay;
-    }
+    u->round_trip_us = min_u64(u->round_trip_us, delay);
 
     if (delay > u->round_trip_us + u->round_trip_us / 4 + QUEUE_TARGET_US) {
         s->extra_window = s->extra_window * 3 / 4;

@@ -97,12 +97,7 @@ static void ask_owing_peers(struct confirmations *all, struct turn *turn, const 
 
 static void plan_next_question(struct turn *turn, struct confirmation *c)
 {
-    uint64_t pause_us = turn->now - c->asked_at;
-    if (pause_us < CONFIRM_PAUSE_LEAST_US) {
-        pause_us = CONFIRM_PAUSE_LEAST_US;
-    } else if (pause_us > CONFIRM_PAUSE_MOST_US) {
-        pause_us = CONFIRM_PAUSE_MOST_US;
-    }
+    uint64_t pause_us = min_u64(max_u64(turn->now - c->asked_at, CONFIRM_PAUSE_LEAST_US), CONFIRM_PAUSE_MOST_US);
 
     uint64_t limit = c->asked_at + turn_ms(STORE_CONFIRM_MS);
     if (turn->now < c->patient_until && c->patient_until < limit) {

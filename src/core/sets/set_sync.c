@@ -499,9 +499,7 @@ static bool is_in_turn(const struct set_sync *s, enum set_message_kind kind)
 static void hear_greeting(struct set_sync *s, const struct set_message *m)
 {
     comparison_allow_wide_turns(s->comparison);
-    if (m->cut < s->cut) {
-        s->cut = m->cut;
-    }
+    s->cut = min_u64(s->cut, m->cut);
 }
 
 bool set_sync_on_message(struct set_sync *s, struct turn *turn, const struct set_message *m)

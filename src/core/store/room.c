@@ -24,11 +24,6 @@ struct usage {
     uint64_t entries, bytes;
 };
 
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* `more` is what else must fit beside the entry. */
 static bool fits_beside(const struct room *room, const struct turn *turn, struct room_need need, bool is_own, struct usage more)
 {
@@ -36,8 +31,8 @@ static bool fits_beside(const struct room *room, const struct turn *turn, struct
     struct usage most = {turn->options->store_entries_max, (uint64_t)turn->options->store_bytes_max_mib << 20};
     struct usage used = {s->live + s->tombstones + more.entries, s->bytes + more.bytes};
     if (!is_own) {
-        used.entries -= smaller(s->tombstones, most.entries);
-        used.bytes -= smaller(s->tombstone_bytes, most.bytes);
+        used.entries -= min_u64(s->tombstones, most.entries);
+        used.bytes -= min_u64(s->tombstone_bytes, most.bytes);
     }
 
     bool has_bytes = need.bytes <= 0 || used.bytes + (uint64_t)need.bytes <= most.bytes; /* peers may have taken us beyond the limit */
@@ -82,7 +77,7 @@ bool room_refuses_writes(const struct room *room, const struct turn *turn)
 void room_note_waste(struct room *room, const struct turn *turn, uint64_t bytes)
 {
     uint64_t debt_us = room_is_in_debt(room, turn) ? room->debt_until - turn->now : 0;
-    room->debt_until = turn->now + smaller(debt_us + bytes * ROOM_DEBT_US_PER_BYTE, ROOM_DEBT_MAX_US);
+    room->debt_until = turn->now + min_u64(debt_us + bytes * ROOM_DEBT_US_PER_BYTE, ROOM_DEBT_MAX_US);
 }
 
 bool room_is_in_debt(const struct room *room, const struct turn *turn)

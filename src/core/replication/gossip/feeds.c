@@ -238,9 +238,7 @@ static void pump_feeds(struct feeds *f, struct turn *turn)
 
     uint64_t needed = f->queue->owed;
     for (unsigned i = 0; i < FEEDS; i++) {
-        if (f->list[i].next < needed) {
-            needed = f->list[i].next;
-        }
+        needed = min_u64(needed, f->list[i].next);
     }
     write_queue_drop_before(f->queue, needed);
 

@@ -33,9 +33,7 @@ bool write_queue_add(struct write_queue *q, const struct hearsay_allocator *memo
 {
     if (q->end - q->first == WRITE_QUEUE_MOST) {
         q->first++;
-        if (q->owed < q->first) {
-            q->owed = q->first;
-        }
+        q->owed = max_u64(q->owed, q->first);
     } else if (q->end - q->first == q->capacity && !double_ring(q, memory)) {
         return false;
     }

@@ -48,9 +48,7 @@ static inline void write_queue_drop_owed(struct write_queue *q)
 /* No feed needs what lies before this position. */
 static inline void write_queue_drop_before(struct write_queue *q, uint64_t position)
 {
-    if (position > q->first) {
-        q->first = position;
-    }
+    q->first = max_u64(q->first, position);
 }
 
 #endif

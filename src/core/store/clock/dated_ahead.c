@@ -15,9 +15,7 @@ static void count_for_writer(struct dated_ahead *d, const struct entry *entry)
         if (row->count == 0 || row->origin == entry->origin) {
             row->origin = entry->origin;
             row->count++;
-            if (entry->hlc > row->newest_hlc) {
-                row->newest_hlc = entry->hlc;
-            }
+            row->newest_hlc = max_u64(row->newest_hlc, entry->hlc);
             return;
         }
     }

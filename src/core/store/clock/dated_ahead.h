@@ -22,12 +22,8 @@ struct dated_ahead {
 /* The store has taken this version. */
 static inline void dated_ahead_note(struct dated_ahead *d, uint64_t hlc)
 {
-    if (hlc > d->newest_hlc) {
-        d->newest_hlc = hlc;
-    }
-    if (hlc > d->newest_met) {
-        d->newest_met = hlc;
-    }
+    d->newest_hlc = max_u64(d->newest_hlc, hlc);
+    d->newest_met = max_u64(d->newest_met, hlc);
 }
 
 /* Scans one slice per sealed epoch, however often it is called. */
