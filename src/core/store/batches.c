@@ -6,7 +6,6 @@
 
 #include "core/store/deletes/purged_keys.h"
 
-#include "core/base/check.h"
 #include "core/base/prefetch.h"
 
 #define NUMBER_MASK 0x7fffffffu

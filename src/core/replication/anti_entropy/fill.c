@@ -77,13 +77,12 @@ bool fill_prefers_own_site(struct reconcile *repair, struct turn *turn, uint32_t
 
 static void ask_for_ranges(struct session *s, struct turn *turn)
 {
-    struct store_message_session session;
     struct talk t;
     s->is_filling = true;
     for (uint64_t i = FILL_RANGES; i-- > 0;) { /* on a stack: the first goes first */
         struct store_message_range range = {i * (UINT64_MAX / FILL_RANGES + 1),
                                             i * (UINT64_MAX / FILL_RANGES + 1) + UINT64_MAX / FILL_RANGES, FILL_BYTES};
-        if (session_begin_asks(&t, s, turn, &session)) {
+        if (session_begin_asks(&t, s, turn)) {
             talk_range(&t, &range);
             talk_end(&t, true);
         }

@@ -31,10 +31,9 @@ static void queue_question(void *session, struct turn *turn, struct hearsay_byte
     s->waiting_count++;
 }
 
-bool session_begin_asks(struct talk *t, struct session *s, struct turn *turn, struct store_message_session *session)
+bool session_begin_asks(struct talk *t, struct session *s, struct turn *turn)
 {
-    *session = (struct store_message_session){.epoch = s->epoch, .salt = s->salt};
-    if (!talk_begin(t, s->repair->exchange, turn, s->peer, s->is_connected ? s->stream : 0, STORE_MESSAGE_ASK, session)) {
+    if (!talk_begin(t, s->repair->exchange, turn, s->peer, s->is_connected ? s->stream : 0, STORE_MESSAGE_ASK, &s->head)) {
         s->tally.equal_to = 0;
         return false;
     }

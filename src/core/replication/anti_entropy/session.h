@@ -29,7 +29,7 @@ struct session {
     bool is_connected, is_filling, is_over_packets_only;
     bool is_heard;     /* there was an answer */
     bool is_held_back; /* the peer has yielded since its last answer, so one question at a time is enough */
-    uint32_t epoch, salt;
+    struct store_message_session head; /* our epoch and salt, for each question */
     uint32_t their_epoch; /* in the first answer */
     struct question *waiting, *out;
     uint32_t waiting_count, out_count;
@@ -41,6 +41,6 @@ struct session {
 };
 
 /* What is then written to `t` joins the waiting questions, instead of being sent. */
-bool session_begin_asks(struct talk *t, struct session *s, struct turn *turn, struct store_message_session *session);
+bool session_begin_asks(struct talk *t, struct session *s, struct turn *turn);
 
 #endif
