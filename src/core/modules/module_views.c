@@ -2,24 +2,15 @@
  *
  * The views of turn/hub_view.h and turn/store_view.h that look into a module.
  */
-#include "core/hubs/hub_report.h"
 #include "core/lifecycle/seed_report.h"
 #include "core/modules/module_state.h"
+#include "core/streams/conversations.h"
+#include "core/turn/hub_view.h"
 #include "core/turn/store_view.h"
-
-struct hub_view views_hubs(const struct hearsay_node *node)
-{
-    return hub_report_view(&modules_of(node)->hubs, &node->turn);
-}
 
 bool views_is_behind_hubs(const struct hearsay_node *node, const struct hearsay_address *address)
 {
     return segments_is_apart(&modules_of(node)->hubs, address);
-}
-
-bool views_hub_reaches(const struct hearsay_node *node, const struct hearsay_member *member)
-{
-    return hub_report_reaches(&modules_of(node)->hubs, &node->turn, member);
 }
 
 uint64_t views_last_attachment(const struct hearsay_node *node)
@@ -27,14 +18,69 @@ uint64_t views_last_attachment(const struct hearsay_node *node)
     return modules_of(node)->hubs.attachments;
 }
 
-struct hub_attachment views_next_attachment(const struct hearsay_node *node, uint64_t after)
+struct hub_view views_hubs(const struct hearsay_node *node)
 {
-    return hub_report_next_attachment(&modules_of(node)->hubs, after);
+    const struct hubs *h = &modules_of(node)->hubs;
+    const struct turn *turn = &node->turn;
+    const struct uplink *line = uplinks_attached(h);
+    return (struct hub_view){.is_on = h->is_on,
+                             .can_serve =
+                                 features_repair(turn->options) && envelope_encrypts(turn->envelope) && turn->envelope->verify_incoming,
+                             .has_key = turn->envelope->key_count > 0,
+                             .is_hub = h->is_hub,
+                             .has_line = line != NULL && uplink_works(line, turn)};
 }
 
+bool views_hub_reaches(const struct hearsay_node *node, const struct hearsay_member *member)
+{
+    const struct hubs *h = &modules_of(node)->hubs;
+    for (const struct uplink *u = h->uplinks; u < h->uplinks + HUBS_MAX && u->hub != NULL; u++) {
+        if (bytes_equal(pool_name(u->hub), bytes_of_string(member->name))) {
+            return uplink_works(u, &node->turn);
+        }
+    }
+    return directory_find(&h->routes, &member->address) != NULL;
+}
+
+static void keep_earlier_attachment(const struct hubs *h, struct hub_attachment *next, struct hub_attachment other, uint32_t stream)
+{
+    const struct conversation *c = next->number == 0 || other.number < next->number ? conversation_find(h->streams, stream) : NULL;
+    if (c != NULL) {
+        *next = other;
+        next->address = address_normal(other.is_uplink ? &c->address : &c->first_address);
+    }
+}
+
+struct hub_attachment views_next_attachment(const struct hearsay_node *node, uint64_t after)
+{
+    const struct hubs *h = &modules_of(node)->hubs;
+    struct hub_attachment next = {0};
+    for (const struct uplink *u = h->uplinks; u < h->uplinks + HUBS_MAX; u++) {
+        if (u->connection.stream != 0 && u->connection.attachment > after) {
+            keep_earlier_attachment(h, &next, (struct hub_attachment){u->connection.attachment, u->hub->name, .is_uplink = true},
+                                    u->connection.stream);
+        }
+    }
+
+    for (uint32_t i = 0; i < h->lines.capacity; i++) {
+        const struct line *line = h->lines.cells[i].object;
+        if (line != NULL && line->attachment > after) {
+            keep_earlier_attachment(h, &next, (struct hub_attachment){line->attachment, .name = line->caller.name}, h->lines.cells[i].id);
+        }
+    }
+    return next;
+}
+
+/* It counts routes, because a member that has dialled again may leave a dead line behind. */
 uint32_t views_attached_members(const struct hearsay_node *node)
 {
-    return hub_report_attached_members(&modules_of(node)->hubs);
+    const struct hubs *h = &modules_of(node)->hubs;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < h->routes.count; i++) {
+        const struct line *line = id_map_find(&h->lines, h->routes.at[i].stream);
+        count += line != NULL && !line->is_from_hub;
+    }
+    return count;
 }
 
 bool views_store_peer_keeps_up(const struct hearsay_node *node, size_t position)
