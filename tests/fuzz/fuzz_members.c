@@ -9,7 +9,7 @@
 #include "../lib/neighbours.h"
 #include "core/membership/abilities.h"
 #include "core/base/sketch.h"
-#include "core/detector/early/watch_words.h"
+#include "core/detector/early/connection_check.h"
 #include "core/membership/recipient.h"
 #include "core/store/entry.h"
 #include "core/wire/event_offer.h"

@@ -11,7 +11,6 @@
 #include "parts.h"
 #include "core/detector/early/connection_check.h"
 #include "core/detector/early/watch_ring.h"
-#include "core/detector/early/watch_words.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "neighbours.h"
-#include "core/detector/early/watch_words.h"
+#include "core/detector/early/connection_check.h"
 #include "core/wire/message.h"
 #include "core/wire/stream.h"
 #include "core/wire/packet.h"

@@ -8,7 +8,6 @@
 
 #include "core/spread/packing.h"
 #include "core/membership/abilities.h"
-#include "core/detector/early/watch_words.h"
 #include "core/detector/early/watch_ring.h"
 #include "core/detector/detector.h"
 
@@ -160,7 +159,7 @@ static void start_attempt(struct connection_checks *s, struct turn *turn, struct
     c->stream = s->detector->connect(s->detector, turn, c->slot, turn->options->probe_timeout_ms);
 }
 
-/* Answers a member that has asked us as a witness. `what` is a bit of watch_words.h, or 0 if the checked member lives. */
+/* Answers a member that has asked us as a witness. `what` is one of the WATCH_ bits, or 0 if the checked member lives. */
 static void tell(struct turn *turn, const struct hearsay_address *to, uint32_t sequence, uint32_t what)
 {
     uint8_t bytes[64];

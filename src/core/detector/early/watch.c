@@ -6,7 +6,6 @@
 #include "core/detector/early/watch.h"
 
 #include "core/spread/rumors.h"
-#include "core/detector/early/watch_words.h"
 #include "core/detector/early/watch_ring.h"
 #include "core/detector/detector.h"
 
