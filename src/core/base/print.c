@@ -33,13 +33,20 @@ void print_number(struct printer *p, uint64_t number, unsigned base)
     print_text(p, first);
 }
 
+void print_pieces(struct printer *p, const char *const *pieces)
+{
+    while (*pieces != nullptr) {
+        print_text(p, *pieces++);
+    }
+}
+
+const char *print_digits(char out[24], uint64_t number)
+{
+    print_number(&(struct printer){out, 24}, number, 10);
+    return out;
+}
+
 void print_limit(struct printer *p, const char *what, const char *limit_name, uint64_t limit, const char *unit)
 {
-    print_text(p, what);
-    print_text(p, " is too large: ");
-    print_text(p, limit_name);
-    print_text(p, " allows ");
-    print_number(p, limit, 10);
-    print_text(p, " ");
-    print_text(p, unit);
+    PRINT(p, what, " is too large: ", limit_name, " allows ", NUMBER_PIECE(limit), " ", unit);
 }

@@ -109,19 +109,12 @@ static bool put_json(struct buffer *out, const char *pattern, const char *const 
 }
 
 #define SIGHTING_WORD(kind, word, series_s) word,
-#define FACT_NUMBER(number) fact_number((char[24]){0}, number)
 
 /* A report stops listing its observations of members at this size, so that they leave room for the rest. With much less, `status` and `why`
  * would lack evidence in a large incident. */
 #define FACTS_BYTES_MAX (HEARSAY_REPORT_MAX / 2)
 
 #define FACT_SITE_BYTES 128
-
-static const char *fact_number(char out[24], uint64_t number)
-{
-    print_number(&(struct printer){out, 24}, number, 10);
-    return out;
-}
 
 /* Lists what this node has observed about members (turn/sightings.h), in at most `rows` rows. */
 static bool put_sightings(const struct sightings *s, uint64_t now, size_t rows, struct buffer *out)
@@ -134,11 +127,11 @@ static bool put_sightings(const struct sightings *s, uint64_t now, size_t rows, 
             const struct dossier *member = s->places[i].dossier;
             const struct sighting *seen = &member->seen[kind];
             if (seen->total > 0) {
-                is_good &= put_json(out, "?[\"?\",\"?\",?,?,?,?,\"?\"]",
-                                    (const char *[]){count++ == 0 ? "" : ",", words[kind], member->name,
-                                                     FACT_NUMBER((now - seen->first_us) / 1000), FACT_NUMBER((now - seen->last_us) / 1000),
-                                                     FACT_NUMBER(seen->count), FACT_NUMBER(seen->total),
-                                                     kind == SIGHTING_EVICTED && member->evicted_by != NULL ? member->evicted_by : ""});
+                is_good &= put_json(
+                    out, "?[\"?\",\"?\",?,?,?,?,\"?\"]",
+                    (const char *[]){count++ == 0 ? "" : ",", words[kind], member->name, NUMBER_PIECE((now - seen->first_us) / 1000),
+                                     NUMBER_PIECE((now - seen->last_us) / 1000), NUMBER_PIECE(seen->count), NUMBER_PIECE(seen->total),
+                                     kind == SIGHTING_EVICTED && member->evicted_by != NULL ? member->evicted_by : ""});
             }
         }
     }
@@ -159,7 +152,7 @@ static bool put_whereabouts(const struct hearsay_node *node, uint64_t now, size_
             hearsay_address_text(&m.address, address, sizeof address);
             is_good &=
                 put_json(out, "?[\"?\",\"?\",\"?\",?]",
-                         (const char *[]){count++ == 0 ? "" : ",", m.name, address, site, FACT_NUMBER((now - m.status_since_us) / 1000)});
+                         (const char *[]){count++ == 0 ? "" : ",", m.name, address, site, NUMBER_PIECE((now - m.status_since_us) / 1000)});
         }
     }
     return is_good;
@@ -169,7 +162,7 @@ bool diagnosis_write_facts(const struct hearsay_node *node, uint64_t now, size_t
 {
     struct hearsay_store_stats store;
     hearsay_get_store_stats(node, &store);
-    const char *writes = FACT_NUMBER(store.unsettled);
+    const char *writes = NUMBER_PIECE(store.unsettled);
 
     /* An answer to a query of all members must be small, so it lists only this node. Only the last pattern reads `writes`. */
     return put_json(out, "{\"members\":[", &writes) && put_whereabouts(node, now, rows > FACTS_FOR_MEMBERS ? rows : 1, out) &&
@@ -179,13 +172,12 @@ bool diagnosis_write_facts(const struct hearsay_node *node, uint64_t now, size_t
 
 bool diagnosis_write_problems(const struct diagnosis *d, uint64_t unix_ms, size_t rows, struct buffer *out)
 {
-    char ms[24];
     buffer_clear(out);
     bool is_ready = true, is_good = put_json(out, "{\"node\":\"?\",\"problems\":[", &d->name);
 
     const struct hearsay_problem *first = hearsay_problems_next(d->problems, NULL);
     for (const struct hearsay_problem *p = first; p != NULL; p = hearsay_problems_next(d->problems, p)) {
-        print_number(&(struct printer){ms, sizeof ms}, unix_ms - (d->now - p->since_us) / 1000, 10);
+        const char *ms = NUMBER_PIECE(unix_ms - (d->now - p->since_us) / 1000);
         is_ready &= !p->kind->blocks_readiness;
         is_good &= put_json(
             out, "?{\"id\":\"?\",\"severity\":\"?\",\"blocks_readiness\":?,\"about\":\"?\",\"since_ms\":?,\"text\":\"?\",\"remedy\":\"?\"}",
@@ -193,7 +185,6 @@ bool diagnosis_write_problems(const struct diagnosis *d, uint64_t unix_ms, size_
                              p->kind->blocks_readiness ? "true" : "false", p->about, ms, p->text, p->kind->remedy});
     }
 
-    print_number(&(struct printer){ms, sizeof ms}, unix_ms, 10);
     is_good &= put_json(out, "],\"facts\":", &d->name) && diagnosis_write_facts(d->node, d->now, rows, out);
-    return put_json(out, ",\"time_ms\":?,\"ready\":?}\n", (const char *[]){ms, is_ready ? "true" : "false"}) && is_good;
+    return put_json(out, ",\"time_ms\":?,\"ready\":?}\n", (const char *[]){NUMBER_PIECE(unix_ms), is_ready ? "true" : "false"}) && is_good;
 }

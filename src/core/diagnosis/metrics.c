@@ -30,9 +30,8 @@ static void begin_metric(struct metrics_page *p, const char *name, const char *h
 static void put_numbers(struct metrics_page *p, const char *name, const char *help, const char *const *labels, const uint64_t *values)
 {
     begin_metric(p, name, help);
-    for (char digits[24]; *labels != NULL; labels++) {
-        print_number(&(struct printer){digits, sizeof digits}, *values++, 10);
-        PUT_TEXTS(p, "hearsay_", name, *labels, " ", digits, "\n");
+    for (; *labels != NULL; labels++) {
+        PUT_TEXTS(p, "hearsay_", name, *labels, " ", NUMBER_PIECE(*values++), "\n");
     }
 }
 
@@ -43,10 +42,8 @@ static void put_metric(struct metrics_page *p, const char *name, const char *hel
 
 static void put_seconds(struct metrics_page *p, const char *name, const char *help, int64_t ms)
 {
-    char whole[24], part[8];
     uint64_t size = ms < 0 ? 0 - (uint64_t)ms : (uint64_t)ms;
-    print_number(&(struct printer){whole, sizeof whole}, size / 1000, 10);
-    print_number(&(struct printer){part, sizeof part}, 1000 + size % 1000, 10);
+    const char *whole = NUMBER_PIECE(size / 1000), *part = NUMBER_PIECE(1000 + size % 1000);
     begin_metric(p, name, help);
     PUT_TEXTS(p, "hearsay_", name, ms < 0 ? " -" : " ", whole, ".", part + 1, "\n");
 }

@@ -76,9 +76,8 @@ static void report_missing_line(struct hearsay_problems *list, const struct hub_
         REPORT_PROBLEM(list, &rule_no_hub, "", "This node needs a hub, but cannot use one without ",
                        view->has_key ? "extensions." : "a key.");
     } else {
-        char address[HEARSAY_ADDRESS_TEXT_MAX];
-        hearsay_address_text(&census->hub_address, address, sizeof address);
-        REPORT_PROBLEM(list, &rule_no_hub, "", "This node has no connection to any hub, such as ", census->hub, " at ", address, ".");
+        REPORT_PROBLEM(list, &rule_no_hub, "", "This node has no connection to any hub, such as ", census->hub, " at ",
+                       ADDRESS_PIECE(&census->hub_address), ".");
     }
 }
 

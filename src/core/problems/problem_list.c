@@ -143,9 +143,7 @@ void problem_list_put(struct hearsay_problems *list, const struct problem_rule *
 {
     char text[HEARSAY_PROBLEM_TEXT_MAX + 1];
     struct printer printer = print_begin(text, sizeof text);
-    while (*pieces != NULL) {
-        print_text(&printer, *pieces++);
-    }
+    print_pieces(&printer, pieces);
     renew_problem(list, (struct hearsay_problem){&rule->kind, about, text, since_us}, rule->after_us, rule->for_us);
 }
 
