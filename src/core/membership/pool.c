@@ -94,9 +94,7 @@ static bool add_cells(struct hearsay_pool *pool)
     uint8_t *first = (uint8_t *)(block + 1);
     first += (POOL_CELL - (uintptr_t)first % POOL_CELL) % POOL_CELL;
     while (count-- > 0) { /* the last one first: they are taken in the order in which they stand */
-        struct pool_cell *cell = (struct pool_cell *)(void *)(first + (size_t)count * POOL_CELL);
-        cell->next = pool->free_cells;
-        pool->free_cells = cell;
+        pool_give_cell(pool, first + (size_t)count * POOL_CELL);
     }
     return true;
 }

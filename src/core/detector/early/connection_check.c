@@ -162,11 +162,9 @@ static void start_attempt(struct connection_checks *s, struct turn *turn, struct
 /* Answers a member that has asked us as a witness. `what` is one of the WATCH_ bits, or 0 if the checked member lives. */
 static void tell(struct turn *turn, const struct hearsay_address *to, uint32_t sequence, uint32_t what)
 {
-    uint8_t bytes[64];
-    struct writer w = writer_of(bytes, sizeof bytes);
+    uint8_t bytes[MESSAGE_BYTES_MAX];
     struct message ack = {.type = MESSAGE_ACK, .ack = {.sequence = sequence, .abilities = HEARSAY_WIRE_VERSION | what}};
-    message_encode(&w, &ack);
-    packing_send(turn, to, writer_bytes(&w), false);
+    packing_send(turn, to, message_bytes(&ack, bytes), false);
 }
 
 static void tell_askers(struct turn *turn, struct connection_check *c, uint32_t what)
@@ -246,8 +244,7 @@ static void ask_witnesses(struct connection_checks *s, struct turn *turn, struct
     c->asked_count = c->answered_count = c->refused_count = 0;
 
     for (uint32_t i = 0; i < count && c->asked_count < connection_check_watchers(turn); i++) {
-        uint8_t bytes[1280];
-        struct writer w = writer_of(bytes, sizeof bytes);
+        uint8_t bytes[MESSAGE_BYTES_MAX];
         struct message question = {.type = MESSAGE_INDIRECT_PING,
                                    .indirect_ping = {.sequence = c->question,
                                                      .target = target->address,
@@ -259,9 +256,8 @@ static void ask_witnesses(struct connection_checks *s, struct turn *turn, struct
             continue;
         }
 
-        message_encode(&w, &question);
         for (int copies = conditions_hold(turn, WHEN_LOSSY) ? 2 : 1; copies > 0; copies--) {
-            packing_send(turn, &members_at(m, slots[i])->identity->address, writer_bytes(&w), false);
+            packing_send(turn, members_address(m, slots[i]), message_bytes(&question, bytes), false);
         }
         c->asked[c->asked_count++] = slots[i];
     }

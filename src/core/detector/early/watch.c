@@ -5,6 +5,7 @@
  */
 #include "core/detector/early/watch.h"
 
+#include "core/base/bucket.h"
 #include "core/spread/rumors.h"
 #include "core/detector/early/watch_ring.h"
 #include "core/detector/detector.h"
@@ -284,10 +285,7 @@ void watch_on_timer(struct watch *w, struct turn *turn, uint32_t number)
         return;
     }
 
-    if (w->busy_until < turn->now) {
-        w->busy_until = turn->now;
-    }
-    w->busy_until += ROUND_US;
+    bucket_charge(&w->busy_until, turn->now, ROUND_US);
 
     uint32_t slots[RING_MOST];
     uint32_t count = watch_ring_watched(w->detector->members, RING_MOST, connection_check_watchers(turn), slots, &w->reach);

@@ -135,14 +135,10 @@ static uint32_t choose_member(struct detector *d, const struct turn *turn, struc
         }
     }
 
-    for (uint32_t i = 0; i < p->known_count; i++) {
-        if (p->known[i] == found) {
-            found = MEMBERS_NONE;
-        }
+    if (found == MEMBERS_NONE || is_among(p->known, p->known_count, found)) {
+        return MEMBERS_NONE;
     }
-    if (found != MEMBERS_NONE) {
-        p->known[p->known_count++] = found;
-    }
+    p->known[p->known_count++] = found;
     return found;
 }
 
