@@ -31,6 +31,15 @@ static inline uint64_t timers_next(const struct timers *timers)
 {
     return timers->root == NULL ? UINT64_MAX : timers->root->at;
 }
+/* Disarms this timer if it is due at now. */
+static inline bool timers_take(struct timers *timers, struct timer *timer, uint64_t now)
+{
+    bool is_due = timer->is_armed && timer->at <= now;
+    if (is_due) {
+        timers_cancel(timers, timer);
+    }
+    return is_due;
+}
 /* Disarms and answers the earliest timer that is due at now, or NULL. */
 struct timer *timers_due(struct timers *timers, uint64_t now);
 

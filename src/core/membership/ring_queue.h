@@ -26,7 +26,7 @@ struct ring_queue {
     uint32_t count;
     size_t bytes; /* of memory */
     uint64_t sent_at;
-    struct timer timer; /* the owner sets its kind, and sends when it fires */
+    struct timer timer; /* the owner sets its kind, and sends when it is due; waiting for the host's timer would cost a millisecond a hop */
 };
 
 /* The messages of one datagram, from `first` up to but not including `end`. Those before `fresh` were sent before and are repeated. */
@@ -41,16 +41,6 @@ struct ring_message *ring_queue_add(struct ring_queue *q, struct turn *turn, siz
 /* Schedules the newest message, at the earliest spacing_us after the last datagram. */
 void ring_queue_plan(struct ring_queue *q, struct turn *turn, uint64_t spacing_us);
 void ring_queue_drop(struct ring_queue *q, struct turn *turn, struct ring_message *message);
-/* Returns true and cancels the timer if it is due. Each turn ends with this, because the host's timer would cost a millisecond a hop. */
-static inline bool ring_queue_take_due(struct ring_queue *q, struct turn *turn)
-{
-    if (!q->timer.is_armed || q->timer.at > turn->now) {
-        return false;
-    }
-
-    timers_cancel(turn->timers, &q->timer);
-    return true;
-}
 
 /* Fills a datagram from `fresh` on, with messages that are unsent or were sent no later than not_after. It stops at the first other one. An
  * oversized message gets a datagram of its own. With resends_recent, messages that have just left fill the remaining space, in case they
