@@ -322,6 +322,26 @@ bool serf_tags_begin(struct hearsay_bytes meta, struct reader *r, uint32_t *coun
     return true;
 }
 
+struct hearsay_bytes serf_tags_find(struct hearsay_bytes meta, struct hearsay_bytes key)
+{
+    struct reader r;
+    uint32_t count;
+    if (meta.size == 0) {
+        return bytes_of("", 0);
+    }
+    if (!serf_tags_begin(meta, &r, &count)) { /* before protocol 3 the whole meta was the role */
+        return msgpack_is(key, "role") ? meta : bytes_of("", 0);
+    }
+    for (; count > 0 && !r.is_bad; count--) {
+        bool is_it = bytes_equal(msgpack_get_raw(&r), key);
+        struct hearsay_bytes value = msgpack_get_raw(&r);
+        if (is_it) {
+            return value;
+        }
+    }
+    return bytes_of("", 0);
+}
+
 /* ---- writing ------------------------------------------------------------------------------------------------------ */
 
 static void encode_query(struct writer *w, const struct serf_query *m)

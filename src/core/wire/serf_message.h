@@ -134,6 +134,8 @@ void serf_state_put_status(struct msgpack_map state, uint64_t query_ltime, uint3
 
 /* Tags in meta: `ff` + map. Meta that does not start so is the value of the tag "role". A broken map counts as no tags. */
 bool serf_tags_begin(struct hearsay_bytes meta, struct reader *r, uint32_t *count); /* false: old-style role */
+/* A tag that is not there reads as "". */
+struct hearsay_bytes serf_tags_find(struct hearsay_bytes meta, struct hearsay_bytes key);
 /* Has each tag a key and a value? serf_tags_encode finds no room for others. */
 bool serf_tags_complete(const struct hearsay_tag *tags, size_t count);
 void serf_tags_encode(struct writer *w, const struct hearsay_tag *tags, size_t count);

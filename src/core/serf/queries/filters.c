@@ -18,27 +18,6 @@ static bool is_named(struct reader names, struct hearsay_bytes name)
     return is_there;
 }
 
-/* A tag that is not there reads as "". */
-static struct hearsay_bytes tag_of(struct hearsay_bytes meta, struct hearsay_bytes key)
-{
-    struct reader r;
-    uint32_t count;
-    if (meta.size == 0) {
-        return bytes_of("", 0);
-    }
-    if (!serf_tags_begin(meta, &r, &count)) { /* before protocol 3 the whole meta was the role */
-        return msgpack_is(key, "role") ? meta : bytes_of("", 0);
-    }
-    for (; count > 0; count--) {
-        bool is_it = bytes_equal(msgpack_get_raw(&r), key);
-        struct hearsay_bytes value = msgpack_get_raw(&r);
-        if (is_it) {
-            return value;
-        }
-    }
-    return bytes_of("", 0);
-}
-
 static bool strip_start(struct hearsay_bytes *text, const char *start)
 {
     if (!bytes_begin_with(*text, start)) {
@@ -82,9 +61,9 @@ bool filters_match(const struct hearsay_matcher *matcher, struct hearsay_bytes f
         if (filter.type == SERF_FILTER_NAMES) {
             is_meant = is_named(filter.names, name);
         } else if (filter.type == SERF_FILTER_TAG && matcher->match != NULL) {
-            is_meant = matcher->match(matcher->context, filter.expression, tag_of(meta, filter.tag));
+            is_meant = matcher->match(matcher->context, filter.expression, serf_tags_find(meta, filter.tag));
         } else if (filter.type == SERF_FILTER_TAG) {
-            is_meant = match_plain_text(filter.expression, tag_of(meta, filter.tag));
+            is_meant = match_plain_text(filter.expression, serf_tags_find(meta, filter.tag));
         }
         if (!is_meant) {
             return false;
