@@ -81,15 +81,12 @@ static struct connection_check *find_by_stream(const struct connection_checks *s
 
 void connection_check_end(struct connection_checks *s, struct turn *turn, uint32_t slot)
 {
-    for (struct connection_check **at = &s->first; *at != NULL; at = &(*at)->next) {
-        struct connection_check *c = *at;
-        if (c->slot == slot) {
-            timers_cancel(turn->timers, &c->timer);
-            *at = c->next;
-            s->count--;
-            memory_free(turn->memory, c);
-            return;
-        }
+    struct connection_check *c = find(s, slot);
+    if (c != NULL) {
+        timers_cancel(turn->timers, &c->timer);
+        LIST_UNLINK(connection_check, s->first, c, next);
+        s->count--;
+        memory_free(turn->memory, c);
     }
 }
 
@@ -342,6 +339,20 @@ static bool may_check(const struct connection_checks *s, uint32_t slot)
     return !m->is_leaving && members_is_other_living(m, slot, NULL);
 }
 
+/* Finds or adds the check for a sign that the member's process has ended. Returns NULL if that sign does not count. */
+static struct connection_check *check_for_sign(struct connection_checks *s, struct turn *turn, uint32_t slot)
+{
+    if (!may_check(s, slot) || s->is_held(s->context, slot)) {
+        return NULL;
+    }
+
+    struct connection_check *c = find(s, slot);
+    if (c == NULL) {
+        return add(s, turn, slot);
+    }
+    return c->stage == FINE ? NULL : c;
+}
+
 void connection_check_reach(struct connection_checks *s, struct turn *turn, uint32_t slot)
 {
     struct connection_check *c = find(s, slot) == NULL ? add(s, turn, slot) : NULL;
@@ -353,18 +364,8 @@ void connection_check_reach(struct connection_checks *s, struct turn *turn, uint
 
 void connection_check_begin(struct connection_checks *s, struct turn *turn, uint32_t slot, uint32_t grace_ms)
 {
-    struct connection_check *c = find(s, slot);
-    if (!may_check(s, slot) || s->is_held(s->context, slot)) {
-        return;
-    }
-    if (c != NULL && (c->is_ours || c->stage == FINE)) {
-        return;
-    }
-
-    if (c == NULL) {
-        c = add(s, turn, slot);
-    }
-    if (c == NULL) {
+    struct connection_check *c = check_for_sign(s, turn, slot);
+    if (c == NULL || c->is_ours) {
         return;
     }
 
@@ -378,14 +379,7 @@ void connection_check_begin(struct connection_checks *s, struct turn *turn, uint
 
 void connection_check_claim(struct connection_checks *s, struct turn *turn, uint32_t slot)
 {
-    struct connection_check *c = find(s, slot);
-    if (!may_check(s, slot) || s->is_held(s->context, slot) || (c != NULL && c->stage == FINE)) {
-        return;
-    }
-
-    if (c == NULL) {
-        c = add(s, turn, slot);
-    }
+    struct connection_check *c = check_for_sign(s, turn, slot);
     if (c == NULL) {
         return;
     }
