@@ -26,7 +26,6 @@ struct rejoin {
     uint64_t youngest_at;          /* host time of the latest failure */
 };
 
-void rejoin_init(struct rejoin *r);
 /* Somebody failed, or was remembered from a former life: start looking. */
 void rejoin_on_failure(struct rejoin *r, struct detector *d, struct turn *turn);
 void rejoin_on_next(struct rejoin *r, struct detector *d, struct turn *turn);

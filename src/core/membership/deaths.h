@@ -20,9 +20,9 @@ void deaths_note_address(struct membership *b, uint32_t slot, const struct hears
  * if the name is unknown. */
 bool deaths_refuse_claim(struct membership *b, struct turn *turn, uint32_t slot, const struct message_alive *claim,
                          const struct claim_source *source);
-/* If the claim accuses this node, sends our refutation directly to the accuser. We may list the accuser as dead too, and then gossip
+/* The claim accuses this node. Sends our refutation directly to the accuser. We may list the accuser as dead too, and then gossip
  * would never reach it. */
-void deaths_answer_accuser(const struct membership *b, struct turn *turn, uint32_t slot, const struct message_accusation *claim,
+void deaths_answer_accuser(const struct membership *b, struct turn *turn, const struct message_accusation *claim,
                            const struct claim_source *source);
 
 #endif

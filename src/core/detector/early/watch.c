@@ -57,11 +57,6 @@ void watch_init(struct watch *w, struct detector *d, struct abilities *abilities
     w->checks = (struct connection_checks){.detector = d, .is_held = is_held, .context = w};
 }
 
-void watch_deinit(struct watch *w, struct turn *turn)
-{
-    connection_checks_deinit(&w->checks, turn);
-}
-
 /* ---- whom we watch --------------------------------------------------------------------------------------------------------------- */
 
 /* Schedules a review after a random delay between `in` and twice that, unless one is due by then. */
@@ -288,7 +283,7 @@ void watch_on_timer(struct watch *w, struct turn *turn, uint32_t number)
     bucket_charge(&w->busy_until, turn->now, ROUND_US);
 
     uint32_t slots[RING_MOST];
-    uint32_t count = watch_ring_watched(w->detector->members, RING_MOST, connection_check_watchers(turn), slots, &w->reach);
+    uint32_t count = watch_ring_watched(w->detector->members, connection_check_watchers(turn), slots, &w->reach);
     bool has_asked = ask_nearest(w, turn, slots, count);
     uint64_t again = are_nearest_able(w, turn, slots, count) ? hold_nearest(w, turn, slots, count) : 0;
     bool has_dialled = reach_some(w, turn);

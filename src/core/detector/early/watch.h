@@ -36,7 +36,6 @@ struct watch {
 };
 
 void watch_init(struct watch *w, struct detector *d, struct abilities *abilities, const struct hearsay_options *options);
-void watch_deinit(struct watch *w, struct turn *turn);
 
 /* A member changed, or showed that it can watch. */
 void watch_on_change(struct watch *w, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause);

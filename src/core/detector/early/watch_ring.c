@@ -65,10 +65,10 @@ uint32_t watch_ring_watchers(const struct members *m, uint32_t slot, uint32_t mo
     return nearest(m, slot, true, can_watch, most, slots, distances);
 }
 
-uint32_t watch_ring_watched(const struct members *m, uint32_t most, uint32_t watchers, uint32_t *slots, uint64_t *reach)
+uint32_t watch_ring_watched(const struct members *m, uint32_t watchers, uint32_t *slots, uint64_t *reach)
 {
     uint64_t distances[RING_MOST];
-    uint32_t count = nearest(m, m->self, false, might_watch, most > watchers ? most : watchers, slots, distances);
+    uint32_t count = nearest(m, m->self, false, might_watch, RING_MOST, slots, distances);
     *reach = count < watchers || watchers == 0 ? UINT64_MAX : distances[watchers - 1];
     return count;
 }

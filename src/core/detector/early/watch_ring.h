@@ -15,9 +15,9 @@
 
 /* Finds the first `most` successors of this member that live and can watch, nearest first. This node may be one of them. */
 uint32_t watch_ring_watchers(const struct members *m, uint32_t slot, uint32_t most, uint32_t *slots);
-/* Finds our nearest predecessors that can watch or were not asked yet, nearest first: `most` of them, or `watchers` if that is more.
+/* Finds our nearest predecessors that can watch or were not asked yet, nearest first: at most RING_MOST of them.
  * Sets `reach` to the distance up to which we watch members if each has so many watchers; UINT64_MAX = the whole ring. */
-uint32_t watch_ring_watched(const struct members *m, uint32_t most, uint32_t watchers, uint32_t *slots, uint64_t *reach);
+uint32_t watch_ring_watched(const struct members *m, uint32_t watchers, uint32_t *slots, uint64_t *reach);
 /* Returns the member's position on the ring. Predecessors have lower positions. */
 static inline uint64_t watch_ring_place(const struct members *m, uint32_t slot)
 {
