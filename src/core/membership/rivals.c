@@ -5,7 +5,6 @@
 #include "core/membership/rivals.h"
 
 #include "core/membership/recipient.h"
-#include "core/spread/packing.h"
 
 /* A member that restarted counts up from 1 again. So two of its lives may have announced different tags with one incarnation. */
 static bool is_rival(const struct member *member, const struct message_alive *claim, const struct claim_source *source)
