@@ -6,12 +6,6 @@
 #include "core/items/swarm.h"
 #include "core/modules/module_state.h"
 
-static hearsay_err end_item_turn(struct hearsay_node *node, hearsay_err err)
-{
-    node_end(node);
-    return err;
-}
-
 hearsay_err hearsay_item_add(struct hearsay_node *node, uint64_t now, const char *id, uint64_t size, const void *stored, size_t stored_size,
                              bool is_withheld)
 {
@@ -22,19 +16,19 @@ hearsay_err hearsay_item_add(struct hearsay_node *node, uint64_t now, const char
 
     struct turn *turn = node_begin(node, now);
     if (size > HEARSAY_ITEM_MAX) {
-        return end_item_turn(node, turn_too_large(turn, "the item", "HEARSAY_ITEM_MAX", HEARSAY_ITEM_MAX, "bytes"));
+        return node_end_with(node, turn_too_large(turn, "the item", "HEARSAY_ITEM_MAX", HEARSAY_ITEM_MAX, "bytes"));
     }
-    return end_item_turn(node, swarm_add(modules_of(node)->swarm, turn, id, (uint32_t)size, bitmap, is_withheld));
+    return node_end_with(node, swarm_add(modules_of(node)->swarm, turn, id, (uint32_t)size, bitmap, is_withheld));
 }
 
 hearsay_err hearsay_item_accept(struct hearsay_node *node, uint64_t now, const char *id)
 {
-    return end_item_turn(node, swarm_accept(modules_of(node)->swarm, node_begin(node, now), id));
+    return node_end_with(node, swarm_accept(modules_of(node)->swarm, node_begin(node, now), id));
 }
 
 hearsay_err hearsay_item_drop(struct hearsay_node *node, uint64_t now, const char *id, enum hearsay_drop why)
 {
-    return end_item_turn(node, swarm_drop(modules_of(node)->swarm, node_begin(node, now), id, why));
+    return node_end_with(node, swarm_drop(modules_of(node)->swarm, node_begin(node, now), id, why));
 }
 
 hearsay_err hearsay_piece_done(struct hearsay_node *node, uint64_t now, uint32_t ticket, bool is_ok, const void *data, size_t size)
@@ -44,7 +38,7 @@ hearsay_err hearsay_piece_done(struct hearsay_node *node, uint64_t now, uint32_t
         return HEARSAY_ERR_NULL;
     }
 
-    return end_item_turn(node, swarm_piece_done(modules_of(node)->swarm, node_begin(node, now), ticket, is_ok, piece));
+    return node_end_with(node, swarm_piece_done(modules_of(node)->swarm, node_begin(node, now), ticket, is_ok, piece));
 }
 
 hearsay_err hearsay_item_fallback(struct hearsay_node *node, uint64_t now, const char *name, const void *data, size_t size)
@@ -58,7 +52,7 @@ hearsay_err hearsay_item_fallback(struct hearsay_node *node, uint64_t now, const
     }
 
     struct large_events *events = &modules_of(node)->replication.large_events;
-    return end_item_turn(node, large_events_send_fallback(events, node_begin(node, now), bytes_of_string(name), item));
+    return node_end_with(node, large_events_send_fallback(events, node_begin(node, now), bytes_of_string(name), item));
 }
 
 hearsay_err hearsay_item_set_extended(struct hearsay_node *node, uint64_t now, const char *id)
@@ -72,20 +66,20 @@ hearsay_err hearsay_item_set_extended(struct hearsay_node *node, uint64_t now, c
     } else if (modules_of(node)->swarm != NULL && bytes_equal(bytes_of_string(id), bytes_of_string(HEARSAY_ITEM_NOTICES))) {
         modules_of(node)->swarm->announcer.takes_notices = true;
     } else {
-        return end_item_turn(node, swarm_why_not_found(modules_of(node)->swarm));
+        return node_end_with(node, swarm_why_not_found(modules_of(node)->swarm));
     }
-    return end_item_turn(node, HEARSAY_OK);
+    return node_end_with(node, HEARSAY_OK);
 }
 
 hearsay_err hearsay_item_set_clock(struct hearsay_node *node, uint64_t now, uint64_t unix_ms)
 {
     const struct turn *turn = node_begin(node, now);
     if (modules_of(node)->swarm == NULL) {
-        return end_item_turn(node, HEARSAY_ERR_ITEMS_OFF);
+        return node_end_with(node, HEARSAY_ERR_ITEMS_OFF);
     }
 
     item_clock_set(&modules_of(node)->swarm->announcer.clock, turn->host_now, unix_ms);
-    return end_item_turn(node, HEARSAY_OK);
+    return node_end_with(node, HEARSAY_OK);
 }
 
 static bool has_item_clock(const struct hearsay_node *node)
