@@ -187,13 +187,13 @@ static void put_list_item(struct writer *w, enum store_message_section_type type
     if (type == STORE_MESSAGE_ENTRIES) {
         put_entry(w);
     } else if (type == STORE_MESSAGE_EQUAL) {
-        store_message_put_u64(w, hash_of(ONE_OF(names)));
+        writer_u64(w, hash_of(ONE_OF(names)));
         writer_u32(w, (uint32_t)(wall_ms() / 1000 - choose(50)));
     } else if (type == STORE_MESSAGE_OFFERS) {
-        store_message_put_u64(w, some_number());
-        store_message_put_u64(w, one_in(8) ? UINT64_MAX : some_clock());
+        writer_u64(w, some_number());
+        writer_u64(w, one_in(8) ? UINT64_MAX : some_clock());
     } else {
-        store_message_put_u64(w, some_number());
+        writer_u64(w, some_number());
     }
 }
 
@@ -203,7 +203,7 @@ static void put_body(struct writer *w, enum store_message_section_type type)
         put_group(w, type == STORE_MESSAGE_NODES);
     } else if (type == STORE_MESSAGE_BODY) {
         const char *event = ONE_OF(events);
-        store_message_put_u64(w, one_in(4) ? known.number : hash_of(event));
+        writer_u64(w, one_in(4) ? known.number : hash_of(event));
         writer_u8(w, 1);
         writer_put(w, event, strlen(event));
     } else if (type == STORE_MESSAGE_NAME) {

@@ -126,9 +126,9 @@ void seeds_store_message(void)
         struct writer w = begin(bytes, sizeof bytes, STORE_MESSAGE_PUSH);
         store_message_put_standing(&w, &(struct store_message_standing){.is_question = true, .since_ms = 1, .notes = 1, .notes_digest = 1});
         size_t begun = store_message_begin(&w, STORE_MESSAGE_NOTES);
-        store_message_put_u64(&w, 0xffffff);
-        store_message_put_u64(&w, 1);
-        store_message_put_u64(&w, (uint64_t)1795521000000 << 16);
+        writer_u64(&w, 0xffffff);
+        writer_u64(&w, 1);
+        writer_u64(&w, (uint64_t)1795521000000 << 16);
         store_message_end(&w, begun);
         both(&w);
         store_message_put_wanted_notes(&w, &(struct store_message_wanted_notes){.digest = 1});
@@ -138,12 +138,12 @@ void seeds_store_message(void)
         struct writer w = begin(bytes, sizeof bytes, (enum store_message_kind)kind);
         store_message_put_numbers(&w, STORE_MESSAGE_IDS, numbers, 2);
         size_t begun = store_message_begin(&w, STORE_MESSAGE_BODY);
-        store_message_put_u64(&w, 1);
+        writer_u64(&w, 1);
         writer_u8(&w, 1);
         writer_put(&w, "payload", 7);
         store_message_end(&w, begun);
         begun = store_message_begin(&w, STORE_MESSAGE_EQUAL);
-        store_message_put_u64(&w, 1);
+        writer_u64(&w, 1);
         writer_u32(&w, 1795521597);
         store_message_end(&w, begun);
         begun = store_message_begin(&w, STORE_MESSAGE_NAME);

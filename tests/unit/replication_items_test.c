@@ -136,7 +136,7 @@ static void upload(uint64_t id, struct hearsay_bytes event)
     struct buffer out;
     struct writer w = begin_message(bytes, sizeof bytes, STORE_MESSAGE_ITEM);
     size_t begun = store_message_begin(&w, STORE_MESSAGE_BODY);
-    store_message_put_u64(&w, id);
+    writer_u64(&w, id);
     writer_u8(&w, 1);
     writer_put(&w, event.data, event.size);
     store_message_end(&w, begun);

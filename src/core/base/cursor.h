@@ -107,10 +107,11 @@ static inline void writer_u32(struct writer *w, uint32_t v)
     writer_put(w, b, sizeof b);
 }
 
-static inline void writer_u64(struct writer *w, uint64_t value)
+static inline void writer_u64(struct writer *w, uint64_t v)
 {
-    writer_u32(w, (uint32_t)(value >> 32));
-    writer_u32(w, (uint32_t)value);
+    uint8_t b[8];
+    bytes_put_u64(b, v);
+    writer_put(w, b, sizeof b);
 }
 
 static inline uint64_t reader_varint(struct reader *r)

@@ -23,9 +23,9 @@ void compare_message_put_greeting(struct writer *w, const struct compare_greetin
 {
     writer_u8(w, COMPARE_VERSION);
     writer_u32(w, greeting->salt);
-    store_message_put_u64(w, greeting->first);
-    store_message_put_u64(w, greeting->last);
-    store_message_put_u64(w, greeting->root);
+    writer_u64(w, greeting->first);
+    writer_u64(w, greeting->last);
+    writer_u64(w, greeting->root);
 }
 
 static struct hearsay_bytes get_counted(struct reader *r, size_t width)
@@ -83,7 +83,7 @@ void compare_message_put_item(struct writer *w, uint64_t *previous, const struct
 {
     if (item->type == COMPARE_FOUND) {
         writer_u8(w, (uint8_t)(item->type << 5 | item->difference));
-        store_message_put_u64(w, item->position);
+        writer_u64(w, item->position);
         return;
     }
 

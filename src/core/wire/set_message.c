@@ -5,8 +5,6 @@
  */
 #include "core/wire/set_message.h"
 
-#include "core/wire/store_message.h"
-
 enum { HAS_SENDER = 1, HAS_SHARD = 2, HAS_COMMON = 4, HAS_CUT = 8, HAS_ROOT = 16 };
 
 static unsigned fields_of_kind(enum set_message_kind kind)
@@ -31,9 +29,9 @@ bool set_message_get_shard(struct reader *r, struct set_shard *shard)
 
 void set_message_put_shard(struct writer *w, const struct set_shard *shard)
 {
-    store_message_put_u64(w, shard->name);
-    store_message_put_u64(w, shard->first);
-    store_message_put_u64(w, shard->last);
+    writer_u64(w, shard->name);
+    writer_u64(w, shard->first);
+    writer_u64(w, shard->last);
 }
 
 bool set_message_get_row(struct reader *r, uint64_t *position, struct hearsay_bytes *content)
@@ -45,7 +43,7 @@ bool set_message_get_row(struct reader *r, uint64_t *position, struct hearsay_by
 
 void set_message_put_row(struct writer *w, uint64_t position, struct hearsay_bytes content)
 {
-    store_message_put_u64(w, position);
+    writer_u64(w, position);
     writer_u32(w, (uint32_t)content.size);
     writer_put(w, content.data, content.size);
 }
@@ -93,15 +91,15 @@ void set_message_encode(struct writer *w, const struct set_message *m)
         set_message_put_shard(w, &m->shard);
     }
     if (has & HAS_COMMON) {
-        store_message_put_u64(w, m->common_first);
-        store_message_put_u64(w, m->common_last);
+        writer_u64(w, m->common_first);
+        writer_u64(w, m->common_last);
     }
     if (has & HAS_CUT) {
-        store_message_put_u64(w, m->cut);
+        writer_u64(w, m->cut);
     }
     if (has & HAS_ROOT) {
-        store_message_put_u64(w, m->clock);
-        store_message_put_u64(w, m->root);
+        writer_u64(w, m->clock);
+        writer_u64(w, m->root);
     }
 
     writer_put(w, m->body.data, m->body.size);
