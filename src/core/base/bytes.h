@@ -59,6 +59,15 @@ static inline void bytes_copy(void *to, const void *from, size_t size)
     }
 }
 
+/* Copies as much as fits, and ends it with a NUL. Returns `text`. */
+static inline char *bytes_to_text(char *text, size_t capacity, struct hearsay_bytes b)
+{
+    size_t size = b.size < capacity ? b.size : capacity - 1;
+    bytes_copy(text, b.data, size);
+    text[size] = 0;
+    return text;
+}
+
 /* Equal as peers compare: byte by byte, port included. */
 static inline bool address_equal(const struct hearsay_address *a, const struct hearsay_address *b)
 {

@@ -156,9 +156,7 @@ static void hear_answer(struct streams *s, struct turn *turn, struct conversatio
     struct push_pull theirs;
     if (body.data[0] == MESSAGE_ERROR) {
         if (message_decode(body, &m) && m.error.size > 0) {
-            size_t size = m.error.size < sizeof text - 1 ? m.error.size : sizeof text - 1;
-            bytes_copy(text, m.error.data, size);
-            text[size] = 0;
+            bytes_to_text(text, sizeof text, m.error);
         }
         end(s, turn, c, (struct conversation_failure){.text = text, .is_refusal = true, .fault = fault_of_refusal(text)});
     } else if (c->purpose->on_answer != NULL) {

@@ -108,14 +108,6 @@ bool queries_receive(struct queries *q, struct turn *turn, const struct membersh
     return true;
 }
 
-static const char *text_of(char *out, size_t capacity, struct hearsay_bytes bytes)
-{
-    size_t size = bytes.size < capacity ? bytes.size : capacity - 1;
-    bytes_copy(out, bytes.data, size);
-    out[size] = 0;
-    return out;
-}
-
 void queries_deliver(struct turn *turn, const struct serf_query *query, uint64_t handle)
 {
     char name[HEARSAY_EVENT_HARD_MAX + 1], from[HEARSAY_NAME_MAX + 1];
@@ -124,8 +116,8 @@ void queries_deliver(struct turn *turn, const struct serf_query *query, uint64_t
         return;
     }
     struct hearsay_event event = {.type = HEARSAY_QUERY, .payload = query->payload, .ltime = query->ltime};
-    event.name = text_of(name, sizeof name, query->name);
-    event.from = text_of(from, sizeof from, query->source_node);
+    event.name = bytes_to_text(name, sizeof name, query->name);
+    event.from = bytes_to_text(from, sizeof from, query->source_node);
     event.query = handle;
     event.until_us = turn->host_now + (query->timeout_ns > 0 ? (uint64_t)query->timeout_ns / 1000 : 0);
     turn->counters->queries_in++;
