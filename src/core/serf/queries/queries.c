@@ -34,15 +34,9 @@ void queries_deinit(struct queries *q, const struct hearsay_allocator *memory)
 
 static bool remember(struct query_slot *slot, struct turn *turn, uint32_t id)
 {
-    if (slot->count == slot->capacity) {
-        uint32_t capacity = slot->capacity == 0 ? 4 : slot->capacity * 2;
-        uint32_t *ids = capacity > SLOT_QUERIES_MAX ? NULL : memory_resize(turn->memory, slot->ids, capacity * sizeof *ids);
-        if (ids == NULL) {
-            turn->counters->drop_queue_full++;
-            return false;
-        }
-        slot->ids = ids;
-        slot->capacity = capacity;
+    if (slot->count >= SLOT_QUERIES_MAX || !MEMORY_RESERVE(turn->memory, slot->ids, slot->count, slot->capacity, 4)) {
+        turn->counters->drop_queue_full++;
+        return false;
     }
     slot->ids[slot->count++] = id;
     return true;
