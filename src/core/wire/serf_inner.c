@@ -5,7 +5,6 @@
 #include "core/wire/serf_inner.h"
 
 #include "core/base/base64.h"
-#include "core/wire/msgpack.h"
 #include "core/wire/serf_message.h"
 
 /* ---- keys ---------------------------------------------------------------------------------------------------------------------- */
@@ -42,7 +41,7 @@ static void put_base64(struct writer *w, const struct hearsay_key *key)
     msgpack_put_text(w, text);
 }
 
-static struct msgpack_map put_keys(struct writer *w, bool is_ok, const char *message, const struct hearsay_key *keys, size_t key_count)
+struct msgpack_map serf_inner_put_keys(struct writer *w, bool is_ok, const char *message, const struct hearsay_key *keys, size_t key_count)
 {
     writer_u8(w, SERF_KEY_RESPONSE);
     struct msgpack_map map = msgpack_begin_map(w);
@@ -66,15 +65,10 @@ static struct msgpack_map put_keys(struct writer *w, bool is_ok, const char *mes
     return map;
 }
 
-void serf_inner_put_keys(struct writer *w, bool is_ok, const char *message, const struct hearsay_key *keys, size_t key_count)
-{
-    (void)put_keys(w, is_ok, message, keys, key_count);
-}
-
 void serf_inner_put_key_list(struct writer *w, const char *message, const struct hearsay_key *keys, size_t key_count,
                              enum serf_inner_keeping keeping)
 {
-    msgpack_add_bool(put_keys(w, true, message, keys, key_count), "Kept", keeping == SERF_INNER_KEPT);
+    msgpack_add_bool(serf_inner_put_keys(w, true, message, keys, key_count), "Kept", keeping == SERF_INNER_KEPT);
 }
 
 static void get_keys(struct reader *r, void *to)
@@ -104,18 +98,10 @@ bool serf_inner_read_keys(struct hearsay_bytes in, struct serf_inner_keys *out)
 
 /* ---- a disputed name ------------------------------------------------------------------------------------------------------------- */
 
-/* Serf's numbers: 0 none, 1 alive, 2 leaving, 3 left, 4 failed. */
-static uint64_t number_of(enum hearsay_status status)
-{
-    switch (status) {
-    case HEARSAY_ALIVE:
-    case HEARSAY_SUSPECT: return 1;
-    case HEARSAY_LEAVING: return 2;
-    case HEARSAY_LEFT: return 3;
-    case HEARSAY_FAILED: return 4;
-    default: return 0;
-    }
-}
+/* Serf's number for each status. */
+static const uint8_t serf_statuses[] = {
+    [HEARSAY_NONE] = 0, [HEARSAY_ALIVE] = 1, [HEARSAY_SUSPECT] = 1, [HEARSAY_LEAVING] = 2, [HEARSAY_LEFT] = 3, [HEARSAY_FAILED] = 4,
+};
 
 static void put_tags(struct writer *w, struct hearsay_bytes meta)
 {
@@ -149,7 +135,7 @@ void serf_inner_put_conflict(struct writer *w, const struct hearsay_member *m)
     msgpack_add_uint(map, "ProtocolCur", m->versions[2]);
     msgpack_add_uint(map, "ProtocolMax", m->versions[1]);
     msgpack_add_uint(map, "ProtocolMin", m->versions[0]);
-    msgpack_add_uint(map, "Status", number_of(m->status));
+    msgpack_add_uint(map, "Status", serf_statuses[m->status]);
     msgpack_add(map, "Tags");
     put_tags(w, m->meta);
 }

@@ -6,7 +6,7 @@
 #ifndef HEARSAY_WIRE_SERF_INNER_H
 #define HEARSAY_WIRE_SERF_INNER_H
 
-#include "core/base/cursor.h"
+#include "core/wire/msgpack.h"
 
 /* Names of internal queries begin so; users never see them. */
 #define SERF_INNER_PREFIX "_serf_"
@@ -27,7 +27,7 @@ struct serf_inner_keys {
     struct hearsay_bytes primary; /* base64 */
 };
 /* key_count 0 with keys NULL: no list was asked for. The first key is the primary one. */
-void serf_inner_put_keys(struct writer *w, bool is_ok, const char *message, const struct hearsay_key *keys, size_t key_count);
+struct msgpack_map serf_inner_put_keys(struct writer *w, bool is_ok, const char *message, const struct hearsay_key *keys, size_t key_count);
 void serf_inner_put_key_list(struct writer *w, const char *message, const struct hearsay_key *keys, size_t key_count,
                              enum serf_inner_keeping keeping);
 bool serf_inner_read_keys(struct hearsay_bytes in, struct serf_inner_keys *out);
