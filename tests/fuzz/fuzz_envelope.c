@@ -9,7 +9,7 @@
 static void open_anything(const struct envelope *e, struct hearsay_bytes in, struct buffer *out)
 {
     buffer_clear(out);
-    enum envelope_fault fault = envelope_open(e, bytes_of(e->label, e->label_size), in, out, NULL);
+    enum envelope_fault fault = envelope_open(e, bytes_of(e->label, e->label_size), in, out);
     FUZZ_CHECK(fault == ENVELOPE_OK || (fault == ENVELOPE_CIPHER && out->size == 0));
     buffer_clear(out);
     fault = envelope_decompress(in, 65536, out);
@@ -19,16 +19,17 @@ static void open_anything(const struct envelope *e, struct hearsay_bytes in, str
 static void seal_and_open(const struct envelope *e, struct hearsay_bytes in, struct buffer *sealed, struct buffer *out)
 {
     struct hearsay_bytes label = bytes_of(e->label, e->label_size);
-    size_t key = 9;
+    struct envelope primary = *e;
+    primary.key_count = 1;
     buffer_clear(sealed);
     buffer_clear(out);
     FUZZ_CHECK(envelope_seal(e, label, in, sealed));
     FUZZ_CHECK(sealed->size <= in.size + 45);
-    FUZZ_CHECK(envelope_open(e, label, buffer_bytes(sealed), out, &key) == ENVELOPE_OK && key == 0);
+    FUZZ_CHECK(envelope_open(&primary, label, buffer_bytes(sealed), out) == ENVELOPE_OK);
     FUZZ_CHECK(bytes_equal(buffer_bytes(out), in));
     sealed->data[(in.size * 7) % sealed->size] ^= 0x40;
     buffer_clear(out);
-    FUZZ_CHECK(envelope_open(e, label, buffer_bytes(sealed), out, NULL) == ENVELOPE_CIPHER && out->size == 0);
+    FUZZ_CHECK(envelope_open(e, label, buffer_bytes(sealed), out) == ENVELOPE_CIPHER && out->size == 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -44,9 +44,10 @@ static void compare_compression(struct capture *c, struct hearsay_bytes datagram
         in = bytes_of(in.data + 2 + in.data[1], in.size - 2 - in.data[1]);
     }
     if (c->envelope.key_count > 0) {
-        size_t key;
+        struct envelope primary = c->envelope;
+        primary.key_count = 1;
         struct hearsay_bytes label = bytes_of(c->envelope.label, c->envelope.label_size);
-        vector_expect(envelope_open(&c->envelope, label, in, &plain, &key) == ENVELOPE_OK && key == 0, "decrypts");
+        vector_expect(envelope_open(&primary, label, in, &plain) == ENVELOPE_OK, "decrypts");
         in = buffer_bytes(&plain);
     }
     if (in.data[0] == MESSAGE_CRC) {

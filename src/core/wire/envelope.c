@@ -67,8 +67,7 @@ static size_t padding_of(const uint8_t *plain, size_t size)
     return pad;
 }
 
-enum envelope_fault envelope_open(const struct envelope *e, struct hearsay_bytes aad, struct hearsay_bytes block,
-                                  struct buffer *out, size_t *key_index)
+enum envelope_fault envelope_open(const struct envelope *e, struct hearsay_bytes aad, struct hearsay_bytes block, struct buffer *out)
 {
     size_t least = HEAD + TAG + (block.size > 0 && block.data[0] == 0 ? BLOCK : 0);
     if (e->key_count == 0 || block.size < least || block.data[0] > 1) {
@@ -92,9 +91,6 @@ enum envelope_fault envelope_open(const struct envelope *e, struct hearsay_bytes
             size -= pad;
         }
         out->size += size;
-        if (key_index != NULL) {
-            *key_index = i;
-        }
         return ENVELOPE_OK;
     }
     return ENVELOPE_CIPHER;
@@ -141,7 +137,7 @@ enum envelope_fault envelope_open_from(const struct envelope *e, struct hearsay_
         CHECK(head.size <= 8);
         bytes_copy(aad, head.data, head.size);
         bytes_copy(aad + head.size, labels[i].data, labels[i].size);
-        fault = envelope_open(e, bytes_of(aad, head.size + labels[i].size), block, out, NULL);
+        fault = envelope_open(e, bytes_of(aad, head.size + labels[i].size), block, out);
     }
     return fault;
 }
@@ -185,18 +181,10 @@ enum envelope_fault envelope_decompress(struct hearsay_bytes in, size_t limit, s
         return ENVELOPE_LZW;
     }
     size_t before = out->size;
-    if (algorithm == ALGORITHM_SNAPPY) {
-        if (snappy_decompress(compressed, limit, out) == SNAPPY_NO_MEMORY) {
-            return ENVELOPE_NO_MEMORY;
-        }
-        return out->size > before ? ENVELOPE_OK : ENVELOPE_LZW;
-    }
-    switch (lzw_decompress(compressed, limit, out)) {
-    case LZW_OK:
-        return out->size > before ? ENVELOPE_OK : ENVELOPE_LZW;
-    case LZW_NO_MEMORY:
+    bool lacks_memory = algorithm == ALGORITHM_SNAPPY ? snappy_decompress(compressed, limit, out) == SNAPPY_NO_MEMORY
+                                                      : lzw_decompress(compressed, limit, out) == LZW_NO_MEMORY;
+    if (lacks_memory) {
         return ENVELOPE_NO_MEMORY;
-    default:
-        return ENVELOPE_LZW;
     }
+    return out->size > before ? ENVELOPE_OK : ENVELOPE_LZW; /* both append nothing if they fail */
 }

@@ -52,9 +52,8 @@ static inline bool envelope_encrypts(const struct envelope *e)
 
 /* Appends the encrypted block of plain to out. False when memory is out. */
 bool envelope_seal(const struct envelope *e, struct hearsay_bytes aad, struct hearsay_bytes plain, struct buffer *out);
-/* Appends the plaintext of block to out, trying all keys in order. *key_index (may be NULL) tells which one opened it. */
-enum envelope_fault envelope_open(const struct envelope *e, struct hearsay_bytes aad, struct hearsay_bytes block, struct buffer *out,
-                                  size_t *key_index);
+/* Appends the plaintext of block to out, trying all keys in order. */
+enum envelope_fault envelope_open(const struct envelope *e, struct hearsay_bytes aad, struct hearsay_bytes block, struct buffer *out);
 /* Could a stream or a datagram begin like this? A monitor's request must not pass for gossip with another key or label. */
 bool envelope_may_be_gossip(struct hearsay_bytes in, bool is_stream);
 /* May a message with this label ("" = none) be believed? */
