@@ -30,7 +30,7 @@ static void extend_refusal_series(struct refusals *r, const struct hearsay_addre
 void refusals_note_text(struct refusals *r, struct turn *turn, const struct hearsay_address *from, enum envelope_fault fault,
                         const char *text)
 {
-    bool is_about_settings = refusals_blame_settings(fault);
+    bool is_about_settings = envelope_blames_settings(fault);
     if (is_about_settings) {
         extend_refusal_series(r, from, turn->host_now);
     }

@@ -26,11 +26,6 @@ struct refusals {
     } series[REFUSALS_MAX];         /* of the latest hosts with another key or label, whether reported or not */
 };
 
-static inline bool refusals_blame_settings(enum envelope_fault fault)
-{
-    return fault == ENVELOPE_LABEL || fault == ENVELOPE_PLAINTEXT || fault == ENVELOPE_CIPHER;
-}
-
 /* Notifies HEARSAY_REFUSED unless it is too soon, or nothing was wrong. */
 void refusals_note(struct refusals *r, struct turn *turn, const struct hearsay_address *from, enum envelope_fault fault);
 /* The same with the caller's text, for a message that was decoded but cannot be used. The event's field `errors` gets the fault. */

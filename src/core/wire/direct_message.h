@@ -45,14 +45,6 @@ static inline void direct_message_encode(struct writer *w, bool is_frame, const 
     writer_put(w, m->bytes.data, m->bytes.size);
 }
 
-static inline bool direct_message_read_opening(struct reader *r, size_t datagram_size)
-{
-    if (!bytes_equal(reader_take(r, sizeof DIRECT_OPENING - 1), bytes_of_string(DIRECT_OPENING))) {
-        return false;
-    }
-    return reader_u16(r) == datagram_size - sizeof DIRECT_OPENING - 1;
-}
-
 static inline bool direct_message_decode(struct hearsay_bytes in, bool is_frame, struct direct_message *m)
 {
     struct reader r = reader_of(in);
@@ -63,7 +55,8 @@ static inline bool direct_message_decode(struct hearsay_bytes in, bool is_frame,
         m->offset = reader_u64(&r);
         m->limit = reader_u64(&r);
         m->life = reader_u32(&r);
-    } else if (is_frame || !direct_message_read_opening(&r, in.size)) {
+    } else if (is_frame || !bytes_equal(reader_take(&r, sizeof DIRECT_OPENING - 1), bytes_of_string(DIRECT_OPENING)) ||
+               reader_u16(&r) != in.size - sizeof DIRECT_OPENING - 1) {
         return false;
     }
 

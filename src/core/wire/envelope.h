@@ -43,6 +43,11 @@ enum envelope_fault {
     ENVELOPE_TOO_LARGE  /* streams: an encrypted block above STREAM_ENCRYPTED_MAX */
 };
 
+static inline bool envelope_blames_settings(enum envelope_fault fault)
+{
+    return fault == ENVELOPE_LABEL || fault == ENVELOPE_PLAINTEXT || fault == ENVELOPE_CIPHER;
+}
+
 /* Bytes that encryption and label add to a packet: 0, 29 or 45, plus 2 + label. */
 size_t envelope_overhead(const struct envelope *e);
 static inline bool envelope_encrypts(const struct envelope *e)

@@ -6,11 +6,6 @@
 
 /* ---- reading ------------------------------------------------------------------------------------------------------ */
 
-static uint64_t get_ltime(struct reader *r)
-{
-    return msgpack_get_uint(r, UINT64_MAX);
-}
-
 static void decode_intent(struct reader *r, struct serf_intent *out)
 {
     *out = (struct serf_intent){.ltime = 0};
@@ -235,7 +230,7 @@ static void check_statuses(struct reader *r, void *to)
     out->status_ltimes = *r;
     for (uint32_t n = out->status_count; n > 0 && !r->is_bad; n--) {
         (void)msgpack_get_raw(r);
-        (void)get_ltime(r);
+        (void)msgpack_get_uint(r, UINT64_MAX);
     }
 }
 
@@ -286,7 +281,7 @@ bool serf_state_next_status(struct serf_state *s, struct hearsay_bytes *name, ui
     }
     s->status_count--;
     *name = msgpack_get_raw(&s->status_ltimes);
-    *ltime = get_ltime(&s->status_ltimes);
+    *ltime = msgpack_get_uint(&s->status_ltimes, UINT64_MAX);
     return true;
 }
 

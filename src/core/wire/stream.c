@@ -58,13 +58,6 @@ static enum stream_status take_label(struct stream_reader *s)
     return envelope_admits(e, bytes_of(s->label.bytes, s->label.size)) ? STREAM_WHOLE : bad(s, ENVELOPE_LABEL);
 }
 
-static struct hearsay_bytes aad_of(const struct envelope *e, const uint8_t *head, uint8_t aad[ENCRYPT_HEAD + HEARSAY_LABEL_MAX])
-{
-    memcpy(aad, head, ENCRYPT_HEAD);
-    memcpy(aad + ENCRYPT_HEAD, e->label, e->label_size);
-    return bytes_of(aad, (size_t)ENCRYPT_HEAD + e->label_size);
-}
-
 /* The block must be there completely before a byte of it means anything. */
 static enum stream_status decrypt(struct stream_reader *s, struct hearsay_bytes *body)
 {
@@ -98,6 +91,9 @@ static enum stream_status decrypt(struct stream_reader *s, struct hearsay_bytes 
 /* Walks on, from where the last walk stopped, over all values that are still to come: the head of the message, then its entries. */
 static enum stream_status walk(struct stream_reader *s, struct hearsay_bytes body)
 {
+    if (s->scanned == 0) {
+        s->scanned = 1; /* the type byte */
+    }
     struct reader r = reader_of(bytes_of(body.data + s->scanned, body.size - s->scanned));
     enum msgpack_scanned scanned = MSGPACK_SCAN_DONE;
     while (s->values_left > 0 && scanned == MSGPACK_SCAN_DONE) {
@@ -111,14 +107,10 @@ static enum stream_status walk(struct stream_reader *s, struct hearsay_bytes bod
         }
     }
     s->scanned = (size_t)(r.at - body.data);
-    switch (scanned) {
-    case MSGPACK_SCAN_DONE:
-        return STREAM_WHOLE;
-    case MSGPACK_SCAN_MORE:
-        return STREAM_MORE;
-    default:
+    if (scanned == MSGPACK_SCAN_BAD) {
         return bad(s, ENVELOPE_MALFORMED);
     }
+    return scanned == MSGPACK_SCAN_DONE ? STREAM_WHOLE : STREAM_MORE;
 }
 
 /* The header of a push/pull or user message has been walked over: it tells what follows. */
@@ -155,9 +147,6 @@ static enum stream_status measure(struct stream_reader *s, struct hearsay_bytes 
     default:
         return bad(s, ENVELOPE_UNKNOWN_TYPE);
     }
-    if (s->scanned == 0) {
-        s->scanned = 1;
-    }
     enum stream_status status = walk(s, body);
     if (status == STREAM_WHOLE && !s->header_done) {
         s->header_done = true;
@@ -178,9 +167,6 @@ static enum stream_status measure(struct stream_reader *s, struct hearsay_bytes 
 
 static enum stream_status decompress(struct stream_reader *s, struct hearsay_bytes *body)
 {
-    if (s->scanned == 0) {
-        s->scanned = 1;
-    }
     enum stream_status status = walk(s, *body);
     if (status != STREAM_WHOLE) {
         return status;
@@ -257,8 +243,7 @@ enum stream_status stream_reader_feed(struct stream_reader *s, struct hearsay_by
         return STREAM_MORE;
     }
     enum stream_status status = unwrap(s);
-    bool blames_settings = s->fault == ENVELOPE_LABEL || s->fault == ENVELOPE_PLAINTEXT || s->fault == ENVELOPE_CIPHER;
-    if (blames_settings && s->label.size == 0 && !envelope_may_be_gossip(buffer_bytes(&s->raw), true)) {
+    if (envelope_blames_settings(s->fault) && s->label.size == 0 && !envelope_may_be_gossip(buffer_bytes(&s->raw), true)) {
         return bad(s, ENVELOPE_UNKNOWN_TYPE);
     }
     return status;
@@ -287,9 +272,11 @@ static bool seal(const struct envelope *e, struct hearsay_bytes body, struct buf
         return buffer_append(out, body.data, body.size);
     }
     size_t pad = e->encryption_version == 0 ? 16 - body.size % 16 : 0;
-    uint8_t head[ENCRYPT_HEAD] = {MESSAGE_ENCRYPT}, aad[ENCRYPT_HEAD + HEARSAY_LABEL_MAX];
-    bytes_put_u32(head + 1, (uint32_t)(body.size + pad + BLOCK_LEAST));
-    return buffer_append(out, head, sizeof head) && envelope_seal(e, aad_of(e, head, aad), body, out);
+    uint8_t aad[ENCRYPT_HEAD + HEARSAY_LABEL_MAX]; /* the head, then the label */
+    aad[0] = MESSAGE_ENCRYPT;
+    bytes_put_u32(aad + 1, (uint32_t)(body.size + pad + BLOCK_LEAST));
+    memcpy(aad + ENCRYPT_HEAD, e->label, e->label_size);
+    return buffer_append(out, aad, ENCRYPT_HEAD) && envelope_seal(e, bytes_of(aad, (size_t)ENCRYPT_HEAD + e->label_size), body, out);
 }
 
 bool stream_begin(const struct envelope *e, bool is_outbound, struct buffer *out)
