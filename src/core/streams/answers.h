@@ -40,6 +40,8 @@ void answers_open_exchange(struct streams *s, struct turn *turn, struct conversa
 /* Merges the list and user state that we asked for. False when versions do not fit (counted). */
 bool answers_merge_asked(struct streams *s, struct turn *turn, const struct conversation *c, const struct push_pull *theirs,
                          enum hearsay_reason reason, enum user_state_past past);
+/* Copies the host's report. Tools that inspect this node get it in the answer to a state sync that brought no members. */
+hearsay_err answers_set_report(struct streams *s, struct turn *turn, struct hearsay_bytes report);
 /* Copies the state that lists carry with the plain personality. Returns false if memory is out. */
 bool answers_set_local_state(struct streams *s, const struct turn *turn, struct hearsay_bytes state);
 
