@@ -18,9 +18,7 @@ void conversations_deinit(struct streams *s, struct hearsay_pool *pool, const st
         struct conversation *c = s->first;
         s->first = c->next;
         stream_reader_deinit(&c->reader);
-        if (c->has_frames) {
-            frames_deinit(&c->frames);
-        }
+        frames_deinit(&c->frames);
         pool_release(pool, c->target);
         memory_free(memory, c);
     }
@@ -85,9 +83,7 @@ static void hang_up(struct streams *s, struct turn *turn, struct conversation *c
     id_map_remove(&s->by_id, c->timer.number);
     timers_cancel(turn->timers, &c->timer);
     stream_reader_deinit(&c->reader);
-    if (c->has_frames) {
-        frames_deinit(&c->frames);
-    }
+    frames_deinit(&c->frames);
 }
 
 void conversation_drop(struct streams *s, struct turn *turn, struct conversation *c, bool has_stream)

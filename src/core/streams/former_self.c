@@ -39,12 +39,6 @@ bool former_self_take_goodbye(struct streams *s)
     return is_untold;
 }
 
-/* The node may have moved meanwhile, or may really be leaving. */
-bool former_self_may_return(const struct streams *s, const struct turn *turn)
-{
-    return s->membership->members.is_leaving && phase_check(turn->lifecycle->phase, HEARSAY_ACTION_ANNOUNCE) == HEARSAY_OK;
-}
-
 /* ---- our question comes back ---- */
 
 void former_self_on_rival(struct streams *s, uint32_t incarnation)

@@ -39,7 +39,5 @@ void former_self_on_list(struct streams *s, struct turn *turn, const struct hear
 
 /* Returns true once after a goodbye. The caller then exchanges lists with a few members, because they may ignore our datagrams. */
 bool former_self_take_goodbye(struct streams *s);
-/* Returns true if the node is still away because of the goodbye. The caller then joins again from our own address. */
-bool former_self_may_return(const struct streams *s, const struct turn *turn);
 
 #endif
