@@ -27,11 +27,6 @@ struct event_flow {
     uint64_t tokens_at;      /* limits the rate: the token bucket is full again at this instant */
 };
 
-static inline void flowing_init(struct event_flow *f)
-{
-    *f = (struct event_flow){.queue.timer.kind = TIMER_EVENTS, .repeat.kind = TIMER_EVENTS_REPEAT};
-}
-
 static inline struct flowing_event *flowing_event_of(struct ring_message *message)
 {
     return (struct flowing_event *)message;

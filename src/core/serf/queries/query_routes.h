@@ -8,8 +8,6 @@
 
 #include "core/serf/user_state.h"
 
-/* Is this the name of one of Serf's own queries? */
-bool query_routes_is_internal(struct hearsay_bytes name);
 /* Asks all members, this one included. */
 hearsay_err query_routes_ask(struct serf *s, struct membership *b, struct turn *turn, enum query_kind kind,
                              const struct hearsay_question *question, uint32_t *ticket);
