@@ -6,7 +6,6 @@
 #ifndef HEARSAY_STREAMS_ANSWERS_H
 #define HEARSAY_STREAMS_ANSWERS_H
 
-#include "core/membership/claims.h"
 #include "core/membership/push_pull.h"
 #include "core/streams/streams.h"
 

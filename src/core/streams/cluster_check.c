@@ -4,11 +4,9 @@
  */
 #include "core/streams/cluster_check.h"
 
-#include "core/turn/outbox.h"
 #include "core/membership/recipient.h"
 #include "core/streams/answers.h"
 #include "core/streams/conversations.h"
-#include "core/wire/stream.h"
 
 /* After a check of the other side's cluster, the join must connect within two round trips plus this time, or check again. With much more,
  * another cluster could take the address meanwhile; with much less, jitter would repeat the check. */
@@ -50,7 +48,7 @@ bool cluster_check_is_welcome(struct streams *s, struct turn *turn, const struct
     if (!is_early) {
         turn->counters->drop_foreign++;
     }
-    answers_send_error(turn, c->timer.number, CLUSTER_CHECK_OTHER);
+    answers_send_error(turn, c->timer.number, BELONGING_OTHER);
     return false;
 }
 

@@ -40,8 +40,7 @@ void cluster_check_look_or_join(struct streams *s, struct turn *turn, struct con
  */
 void cluster_check_note_foreign(struct streams *s, struct turn *turn, const struct identity *member);
 
-/* The texts with which a node refuses another cluster, and its own request to join. */
-#define CLUSTER_CHECK_OTHER BELONGING_OTHER
+/* The text with which a node refuses its own request to join. */
 #define CLUSTER_CHECK_OWN "this address leads back to this node itself"
 
 #endif

@@ -14,8 +14,6 @@
  * messages would give up during a change of hub. */
 #define CONVERSATION_FAILOVER_US 10000000u
 
-struct hearsay_pool;
-
 struct push_pull;
 
 struct conversation_failure {

@@ -146,7 +146,7 @@ static enum join_fault fault_of_refusal(const char *text)
     if (bytes_equal(bytes_of_string(text), bytes_of_string(CLUSTER_CHECK_OWN))) {
         return JOIN_FAULT_OWN;
     }
-    return bytes_equal(bytes_of_string(text), bytes_of_string(CLUSTER_CHECK_OTHER)) ? JOIN_FAULT_CLUSTER : JOIN_FAULT_OTHER;
+    return bytes_equal(bytes_of_string(text), bytes_of_string(BELONGING_OTHER)) ? JOIN_FAULT_CLUSTER : JOIN_FAULT_OTHER;
 }
 
 static void hear_answer(struct streams *s, struct turn *turn, struct conversation *c, struct hearsay_bytes body)
