@@ -121,9 +121,9 @@ static void only_the_first_state_sync_is_special(void **)
 {
     for (unsigned cell = 0; cell < SYNCS; cell++) {
         struct first_sync s = sync_at(cell);
-        uint64_t least = event_start_least(&s.start);
+        uint64_t least = s.start.least;
         MUST(event_start_on_state(&s.start, &s.turn, PEER_CLOCK + 1, false) == MERGE_BY_NUMBERS);
-        MUST(event_start_least(&s.start) == least);
+        MUST(s.start.least == least);
     }
 }
 
@@ -132,7 +132,7 @@ static void a_newcomer_starts_behind_its_first_state_and_others_behind_their_for
     for (unsigned cell = 0; cell < SYNCS; cell++) {
         struct first_sync s = sync_at(cell);
         bool has_past = s.start.state >= EVENT_START_JOURNAL;
-        uint64_t least = event_start_least(&s.start);
+        uint64_t least = s.start.least;
         MUST(has_past == (s.merge == MERGE_BY_NUMBERS || s.merge == MERGE_MARK_OLD));
         MUST(implies(has_past, least == FORMER_CLOCK + 1));
         MUST(implies(!has_past, least == (s.replays ? 0 : PEER_CLOCK)));

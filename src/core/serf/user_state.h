@@ -25,7 +25,7 @@ struct serf {
 
 static inline bool user_state_has_merged(const struct serf *s)
 {
-    return event_start_has_merged(&s->histories[HISTORY_EVENTS].start);
+    return s->histories[HISTORY_EVENTS].start.has_merged;
 }
 
 /* Appends our state. False when memory is out. */

@@ -11,7 +11,7 @@
  *     SNAPSHOT  a Lamport clock of a run that   Lamport times above the clock, and what is    other events that were sent after
  *               kept no positions               sent after the start                          that run had stopped
  *
- * Only event_start.c reads the fields. Times are host times.
+ * Only event_start.c changes the fields, or looks at the state. Times are host times.
  */
 #ifndef HEARSAY_SERF_EVENT_START_H
 #define HEARSAY_SERF_EVENT_START_H
@@ -65,9 +65,7 @@ enum event_fate event_start_judge(const struct event_start *start, const struct 
 enum event_fate event_start_judge_undelivered(const struct event_start *start, const struct turn *turn, int64_t sent_at, uint64_t ltime);
 /* Returns the age of the oldest event that the node asks for. */
 uint32_t event_start_horizon_ms(const struct event_start *start, const struct turn *turn);
-uint64_t event_start_least(const struct event_start *start);
 bool event_start_is_alone(const struct event_start *start);
-bool event_start_has_merged(const struct event_start *start);
 /* False if a run without a journal may have gone beyond the restored positions. */
 bool event_start_has_exact_positions(const struct event_start *start);
 
