@@ -4,13 +4,6 @@
  */
 #include "common/explain/evidence.h"
 
-static char *copy_of(struct hearsay_bytes text)
-{
-    char *copy = must(calloc(text.size + 1, 1));
-    bytes_copy(copy, text.data, text.size);
-    return copy;
-}
-
 /* The array, with room for one more. */
 static void *grown(void *array, uint32_t count, size_t size)
 {
@@ -67,7 +60,7 @@ uint32_t evidence_party(struct evidence *e, const char *name)
     if (number != NOBODY || e->party_count == EVIDENCE_PARTIES_MAX || strlen(name) > (size_t)3 * HEARSAY_NAME_MAX) {
         return number;
     }
-    char *copy = copy_of(bytes_of_string(name));
+    char *copy = must(strdup(name));
     e->parties = grown(e->parties, e->party_count, sizeof *e->parties);
     e->parties[e->party_count] = (struct party){.name = copy, .shown = copy, .since_ms = e->now_ms, .first_fact = NOBODY};
     (void)must(table_reserve(&e->by_name) ? e : NULL);
@@ -80,11 +73,11 @@ void evidence_place(struct evidence *e, uint32_t party, const char *address, str
     struct party *p = &e->parties[party];
     const char *colon = address == NULL ? NULL : strrchr(address, ':');
     if (p->host == NULL && colon != NULL && strlen(address) < HEARSAY_ADDRESS_TEXT_MAX) {
-        p->address = copy_of(bytes_of_string(address));
-        p->host = copy_of(bytes_of(address, (size_t)(colon - address)));
+        p->address = must(strdup(address));
+        p->host = must(strndup(address, (size_t)(colon - address)));
     }
     if (p->site == NULL && site.size > 0 && site.size <= HEARSAY_NAME_MAX) {
-        p->site = copy_of(site);
+        p->site = must(strndup((const char *)site.data, site.size));
     }
 }
 
@@ -97,9 +90,9 @@ void evidence_add(struct evidence *e, struct fact fact)
     }
 
     struct hearsay_bytes text = bytes_of_string(fact.text);
-    fact.text = is_common || text.size == 0 || text.size > HEARSAY_PROBLEM_TEXT_MAX ? NULL : copy_of(text);
+    fact.text = is_common || text.size == 0 || text.size > HEARSAY_PROBLEM_TEXT_MAX ? NULL : must(strdup(fact.text));
     struct hearsay_bytes service = bytes_of_string(fact.service);
-    fact.service = service.size == 0 || service.size > HEARSAY_NAME_MAX ? nullptr : copy_of(service);
+    fact.service = service.size == 0 || service.size > HEARSAY_NAME_MAX ? nullptr : must(strdup(fact.service));
 
     fact.next = e->parties[fact.subject].first_fact;
     e->parties[fact.subject].first_fact = e->fact_count;

@@ -7,8 +7,6 @@
 #include "common/explain/line.h"
 #include "core/wire/msgpack.h"
 
-#include <stdbool.h>
-#include <stdio.h>
 #include <string.h>
 
 static bool is(const char *a, const char *b)

@@ -7,7 +7,6 @@
 
 #include "core/base/cursor.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

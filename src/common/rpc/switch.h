@@ -5,7 +5,6 @@
 #ifndef HEARSAY_RPC_SWITCH_H
 #define HEARSAY_RPC_SWITCH_H
 
-#include <stdbool.h>
 #include <string.h>
 
 /* value NULL: the flag stands alone, and is on. False when value is no switch. */
