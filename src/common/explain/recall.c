@@ -25,19 +25,6 @@ static bool add_observer(struct recall *recall, struct hearsay_bytes from)
     return true;
 }
 
-static void read_evidence(const struct recall *recall, struct reader *r, uint64_t number, struct story_record *s)
-{
-    const char *name = number < RECALL_EVIDENCE_COUNT ? recall_evidence[number] : "";
-    struct story_place place = story_place(s, name, strlen(name));
-    if (place.text != NULL) {
-        recall->copy_text(place.text, place.size, msgpack_get_raw(r));
-    } else if (place.number != NULL) {
-        *place.number = msgpack_get_uint(r, UINT64_MAX);
-    } else {
-        msgpack_skip(r);
-    }
-}
-
 static bool read_record(const struct recall *recall, struct reader *r, struct recall_record *one, const char *name, uint64_t now_ms)
 {
     struct story_record *s = &one->record;
@@ -51,8 +38,10 @@ static bool read_record(const struct recall *recall, struct reader *r, struct re
             recall->copy_text(s->event, sizeof s->event, msgpack_get_raw(r));
         } else if (field == RECALL_NAME) {
             recall->copy_text(s->name, sizeof s->name, msgpack_get_raw(r));
+        } else if (field - RECALL_EVIDENCE < RECALL_EVIDENCE_COUNT) {
+            story_read_value(r, s, bytes_of_string(recall_evidence[field - RECALL_EVIDENCE]), recall->copy_text);
         } else {
-            read_evidence(recall, r, field - RECALL_EVIDENCE, s);
+            msgpack_skip(r);
         }
     }
     return !r->is_bad;

@@ -240,17 +240,21 @@ struct story_place story_place(struct story_record *r, const char *name, size_t 
     return (struct story_place){NULL, 0, NULL};
 }
 
+void story_read_value(struct reader *r, struct story_record *record, struct hearsay_bytes name, story_copy *copy)
+{
+    struct story_place place = story_place(record, (const char *)name.data, name.size);
+    if (place.text != NULL) {
+        copy(place.text, place.size, msgpack_get_raw(r));
+    } else if (place.number != NULL) {
+        *place.number = msgpack_get_uint(r, UINT64_MAX);
+    } else {
+        msgpack_skip(r);
+    }
+}
+
 void story_read_cause(struct reader *r, struct story_record *record, story_copy *copy)
 {
     for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        struct story_place place = story_place(record, (const char *)key.data, key.size);
-        if (place.text != NULL) {
-            copy(place.text, place.size, msgpack_get_raw(r));
-        } else if (place.number != NULL) {
-            *place.number = msgpack_get_uint(r, UINT64_MAX);
-        } else {
-            msgpack_skip(r);
-        }
+        story_read_value(r, record, msgpack_get_raw(r), copy);
     }
 }

@@ -30,5 +30,7 @@ void story_sentence(const struct story_record *record, char *out, size_t size);
 /* Reads the map of evidence that RPC sends. copy makes a string of what a member wrote. */
 typedef void story_copy(char *out, size_t size, struct hearsay_bytes text);
 void story_read_cause(struct reader *r, struct story_record *record, story_copy *copy);
+/* Reads one value of it, or skips the value if its name is unknown. */
+void story_read_value(struct reader *r, struct story_record *record, struct hearsay_bytes name, story_copy *copy);
 
 #endif
