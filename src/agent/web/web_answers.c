@@ -10,11 +10,6 @@
 
 /* ---- open queries ---- */
 
-void web_forget_offers(struct web *web)
-{
-    offers_drop_ended(&web->offers, UINT64_MAX);
-}
-
 void web_keep_offer(void *part, const struct hearsay_event *event)
 {
     struct web *web = part;
