@@ -66,7 +66,7 @@ static bool has_lost_link(const struct agent *agent)
         if (i->ifa_addr != NULL && (i->ifa_flags & IFF_RUNNING) == 0) {
             address_from_system(i->ifa_addr, &address);
             address.port = advertised.port;
-            is_lost |= address.size > 0 && address_is_same(&address, &advertised);
+            is_lost |= address.size > 0 && address_same_place(&address, &advertised);
         }
     }
     freeifaddrs(all);
@@ -250,7 +250,7 @@ static struct connect_test *find_connect_test(struct connect_tests *k, const cha
     while (one < k->at + k->count && strcmp(one->name, name) != 0) {
         one++;
     }
-    if (one < k->at + k->count && one->aim == aim && address_is_same(&one->address, address)) {
+    if (one < k->at + k->count && one->aim == aim && address_same_place(&one->address, address)) {
         return one;
     }
 
