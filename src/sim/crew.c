@@ -9,8 +9,6 @@
 #include <stddef.h>
 #include <unistd.h>
 
-#define THREADS_MAX 64
-
 struct crew {
     uint32_t jobs;
     void (*run)(void *context, uint32_t number);
@@ -28,15 +26,15 @@ static void *work_beside(void *argument)
     return NULL;
 }
 
-void crew_work(uint32_t jobs, void (*run)(void *context, uint32_t number), void *context,
+void crew_work(unsigned threads, uint32_t jobs, void (*run)(void *context, uint32_t number), void *context,
                void (*is_done)(void *listener, uint32_t done), void *listener)
 {
     long processors = sysconf(_SC_NPROCESSORS_ONLN);
-    unsigned count = processors > 0 ? (unsigned)processors : 1, started = 0;
+    unsigned count = threads > 0 ? threads : processors > 0 ? (unsigned)processors : 1, started = 0;
     struct crew crew = {.jobs = jobs, .run = run, .context = context};
-    pthread_t beside[THREADS_MAX];
+    pthread_t beside[CREW_THREADS_MAX];
     count = count > jobs ? jobs : count;
-    count = count > THREADS_MAX ? THREADS_MAX : count;
+    count = count > CREW_THREADS_MAX ? CREW_THREADS_MAX : count;
     while (started + 1 < count && pthread_create(&beside[started], NULL, work_beside, &crew) == 0) {
         started++;
     }

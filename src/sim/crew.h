@@ -7,9 +7,11 @@
 
 #include <stdint.h>
 
-/* Calls run(context, 0 … jobs - 1), each once, on one thread per processor, and returns when all are done. is_done, which
+constexpr unsigned CREW_THREADS_MAX = 64;
+
+/* Calls run(context, 0 … jobs - 1), each once, on so many threads (0 = one per processor), and returns when all are done. is_done, which
  * may be NULL, is told on the caller's thread how many are. */
-void crew_work(uint32_t jobs, void (*run)(void *context, uint32_t number), void *context,
+void crew_work(unsigned threads, uint32_t jobs, void (*run)(void *context, uint32_t number), void *context,
                void (*is_done)(void *listener, uint32_t done), void *listener);
 
 #endif

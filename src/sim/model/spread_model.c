@@ -5,20 +5,16 @@
  */
 #include "sim/model/spread_model.h"
 
+#include "sim/crew.h"
 #include "sim/model/spread_trial.h"
 
 #include <math.h>
 #include <pthread.h>
-#include <stdatomic.h>
 #include <stdlib.h>
-#include <unistd.h>
 
-#define THREADS_MAX 64
-
-struct crew {
+struct trials {
     const struct spread_setting *setting;
     struct spread_outcome *outcomes;
-    atomic_uint next, done;
     pthread_mutex_t lock;
     uint64_t curve[SPREAD_CURVE_MAX];
     uint32_t longest;
@@ -64,32 +60,22 @@ const char *spread_model_refuse(const struct spread_setting *setting)
     return NULL;
 }
 
-static void work(struct crew *crew, void (*is_done)(void *context, uint32_t trials), void *context)
+/* Without memory, the outcome stays zero. */
+static void run_trial(void *context, uint32_t number)
 {
-    struct spread_trial trial;
-    if (spread_trial_init(&trial, crew->setting)) {
-        for (uint32_t number; (number = atomic_fetch_add(&crew->next, 1)) < crew->setting->trials;) {
-            spread_trial_run(&trial, number);
-            crew->outcomes[number] = trial.outcome;
-            uint32_t done = atomic_fetch_add(&crew->done, 1) + 1;
-            if (is_done != NULL) {
-                is_done(context, done);
-            }
-        }
-        pthread_mutex_lock(&crew->lock);
-        for (size_t i = 0; i < SPREAD_CURVE_MAX; i++) {
-            crew->curve[i] += trial.curve[i];
-        }
-        crew->longest = trial.longest > crew->longest ? trial.longest : crew->longest;
-        pthread_mutex_unlock(&crew->lock);
+    struct trials *all = context;
+    struct spread_outcome *outcome = &all->outcomes[number];
+    struct spread_curve curve = {};
+    if (!spread_trial_run(all->setting, number, outcome, &curve)) {
+        return;
     }
-    spread_trial_deinit(&trial);
-}
 
-static void *work_beside(void *crew)
-{
-    work(crew, NULL, NULL);
-    return NULL;
+    pthread_mutex_lock(&all->lock);
+    for (size_t i = 0; i < SPREAD_CURVE_MAX; i++) {
+        all->curve[i] += i < curve.count ? curve.known[i] : outcome->reached;
+    }
+    all->longest = curve.count > all->longest ? curve.count : all->longest;
+    pthread_mutex_unlock(&all->lock);
 }
 
 int spread_model_compare(const void *a, const void *b)
@@ -129,15 +115,15 @@ static double value_of(const struct spread_outcome *o, int which, double nodes)
     return values[which];
 }
 
-static void summarise(const struct crew *crew, double *values, struct spread_result *result)
+static void summarise(const struct trials *all, double *values, struct spread_result *result)
 {
-    const struct spread_setting *setting = crew->setting;
+    const struct spread_setting *setting = all->setting;
     uint32_t count = setting->trials, complete = 0;
     struct spread_statistic *const targets[] = {&result->rounds,  &result->payloads, &result->messages,
                                                 &result->residue, &result->busiest,  &result->connections};
     for (int which = 0; which < 6; which++) {
         for (uint32_t i = 0; i < count; i++) {
-            values[i] = value_of(&crew->outcomes[i], which, setting->nodes);
+            values[i] = value_of(&all->outcomes[i], which, setting->nodes);
         }
         *targets[which] = summary(values, count);
     }
@@ -145,7 +131,7 @@ static void summarise(const struct crew *crew, double *values, struct spread_res
         uint32_t reached = 0;
         double sum = 0;
         for (uint32_t i = 0; i < count; i++) {
-            double at = crew->outcomes[i].reach_at[share];
+            double at = all->outcomes[i].reach_at[share];
             sum += at >= 0 ? at : 0;
             reached += at >= 0;
         }
@@ -153,42 +139,36 @@ static void summarise(const struct crew *crew, double *values, struct spread_res
         result->coverage_share[share] = (double)reached / count;
     }
     for (uint32_t i = 0; i < count; i++) {
-        complete += crew->outcomes[i].reached == setting->nodes;
+        complete += all->outcomes[i].reached == setting->nodes;
     }
     result->complete = (double)complete / count;
     for (size_t i = 0; i < SPREAD_CURVE_MAX; i++) {
-        result->curve[i] = (double)crew->curve[i] / count / setting->nodes;
+        result->curve[i] = (double)all->curve[i] / count / setting->nodes;
     }
     result->curve_per_round = setting->has_timers && setting->mode <= SPREAD_PUSH_PULL ? SPREAD_CURVE_TIMERS : 1;
-    result->curve_count = crew->longest < SPREAD_CURVE_MAX ? crew->longest + 1 : SPREAD_CURVE_MAX;
+    result->curve_count = all->longest < SPREAD_CURVE_MAX ? all->longest + 1 : SPREAD_CURVE_MAX;
 }
 
 bool spread_model_run(const struct spread_setting *setting, unsigned threads, void (*is_done)(void *context, uint32_t trials), void *context,
                       struct spread_result *result)
 {
-    long processors = sysconf(_SC_NPROCESSORS_ONLN);
-    unsigned count = threads > 0 ? threads : processors > 0 ? (unsigned)processors : 1, started = 0;
-    count = count > setting->trials ? setting->trials : count;
-    count = count > THREADS_MAX ? THREADS_MAX : count;
-    struct crew crew = {.setting = setting, .lock = PTHREAD_MUTEX_INITIALIZER};
-    crew.outcomes = calloc(setting->trials, sizeof *crew.outcomes);
+    struct trials all = {.setting = setting, .lock = PTHREAD_MUTEX_INITIALIZER};
+    all.outcomes = calloc(setting->trials, sizeof *all.outcomes);
     double *values = calloc(setting->trials, sizeof *values);
-    bool is_fine = crew.outcomes != NULL && values != NULL;
+    bool is_fine = all.outcomes != NULL && values != NULL;
     if (is_fine) {
-        pthread_t beside[THREADS_MAX];
-        while (started + 1 < count && pthread_create(&beside[started], NULL, work_beside, &crew) == 0) {
-            started++;
+        crew_work(threads, setting->trials, run_trial, &all, is_done, context);
+    }
+    for (uint32_t i = 0; is_fine && i < setting->trials; i++) {
+        if (all.outcomes[i].reached == 0) { /* the memory may suffice for one trial at a time */
+            run_trial(&all, i);
+            is_fine = all.outcomes[i].reached > 0;
         }
-        work(&crew, is_done, context);
-        for (unsigned i = 0; i < started; i++) {
-            pthread_join(beside[i], NULL);
-        }
-        is_fine = atomic_load(&crew.done) >= setting->trials; /* a thread without memory leaves its share to the others */
     }
     if (is_fine) {
-        summarise(&crew, values, result);
+        summarise(&all, values, result);
     }
-    free(crew.outcomes);
+    free(all.outcomes);
     free(values);
     return is_fine;
 }

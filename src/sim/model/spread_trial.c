@@ -7,11 +7,30 @@
 #include "sim/model/spread_trial.h"
 
 #include "core/base/logarithm.h"
+#include "core/base/rng.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 enum { MARK_USEFUL = 1, MARK_USELESS = 2 };
+
+struct spread_trial {
+    const struct spread_setting *setting;
+    struct rng rng;
+    uint64_t spare; /* the other half of the last random number, with a 1 above it */
+    uint64_t *known, *fresh; /* a bit per node: knew at the start of the round, knows now; the same with timers */
+    uint64_t *active;        /* knows and still tells; the same as known without a stopping rule */
+    uint8_t *counts;         /* towards the stopping rule */
+    uint8_t *marks;          /* calls of this round as far as a rule needs them: useful, useless */
+    uint32_t *incoming;      /* calls received in this round */
+    uint32_t *load;          /* messages so far */
+    uint32_t *order;         /* who calls first, with a limit on incoming calls */
+    float *phase;            /* of the timers, ascending */
+    uint32_t actives, reach;
+    double now;
+    struct spread_curve *curve;
+    struct spread_outcome outcome;
+};
 
 static bool has(const uint64_t *bits, uint32_t node)
 {
@@ -321,8 +340,8 @@ static void end_round(struct spread_trial *t)
 
 static void sample(struct spread_trial *t)
 {
-    if (t->sample < SPREAD_CURVE_MAX) {
-        t->curve[t->sample++] += t->outcome.reached;
+    if (t->curve->count < SPREAD_CURVE_MAX) {
+        t->curve->known[t->curve->count++] = t->outcome.reached;
     }
 }
 
@@ -355,7 +374,7 @@ static void timers_round(struct spread_trial *t, uint32_t round)
     begin_round(t);
     for (uint32_t i = 0; i < t->setting->nodes && !is_over(t); i++) {
         t->now = round + (double)t->phase[i];
-        while (t->sample < SPREAD_CURVE_MAX && t->now * SPREAD_CURVE_TIMERS >= t->sample) {
+        while (t->curve->count < SPREAD_CURVE_MAX && t->now * SPREAD_CURVE_TIMERS >= t->curve->count) {
             sample(t);
         }
         bool was_active = has(t->active, i);
@@ -418,11 +437,11 @@ static void gossip(struct spread_trial *t)
     }
 }
 
-/* One node tells all others until each has acknowledged; others begin to acknowledge in the round in which they hear. */
+/* One node tells all others until each has acknowledged; others begin to acknowledge in the round in which they hear. Here
+ * `active` has those who have acknowledged. */
 static void tell_everybody(struct spread_trial *t, uint32_t others)
 {
     uint32_t handled = t->outcome.busiest;
-    memset(t->active, 0, words(t) * sizeof *t->active); /* here: has acknowledged */
     for (uint32_t waiting = others; waiting > 0 && t->now < t->setting->rounds_max;) {
         t->now += 1;
         t->outcome.connections = waiting > t->outcome.connections ? waiting : t->outcome.connections;
@@ -504,41 +523,6 @@ static void flood(struct spread_trial *t)
     t->outcome.connections = others;
 }
 
-void spread_trial_run(struct spread_trial *trial, uint32_t number)
-{
-    uint32_t nodes = trial->setting->nodes;
-    rng_init(&trial->rng, trial->setting->seed);
-    uint64_t stream = rng_next(&trial->rng); /* every trial has a stream of its own, whoever runs it */
-    rng_init(&trial->rng, stream ^ (number + UINT64_C(1)) * UINT64_C(0xd1342543de82ef95));
-    trial->spare = 0;
-    trial->outcome = (struct spread_outcome){.reach_at = {-1, -1, -1}};
-    trial->actives = trial->sample = trial->reach = 0;
-    trial->now = 0;
-    memset(trial->known, 0, words(trial) * sizeof *trial->known);
-    memset(trial->fresh, 0, words(trial) * sizeof *trial->fresh);
-    memset(trial->active, 0, words(trial) * sizeof *trial->active);
-    if (trial->counts != NULL) {
-        memset(trial->counts, 0, nodes);
-    }
-    if (trial->marks != NULL) {
-        memset(trial->marks, 0, nodes);
-    }
-    if (trial->load != NULL) {
-        memset(trial->load, 0, nodes * sizeof *trial->load);
-    }
-    if (trial->setting->mode == SPREAD_CENTRAL || trial->setting->mode == SPREAD_BROADCAST) {
-        direct(trial);
-    } else if (trial->setting->mode == SPREAD_ALL_TO_ALL) {
-        flood(trial);
-    } else {
-        gossip(trial);
-    }
-    trial->longest = trial->sample > trial->longest ? trial->sample : trial->longest;
-    for (uint32_t i = trial->sample; i < SPREAD_CURVE_MAX; i++) {
-        trial->curve[i] += trial->outcome.reached;
-    }
-}
-
 static void *zeros(size_t count, size_t size, bool is_wanted, bool *is_fine)
 {
     void *memory = is_wanted ? calloc(count, size) : NULL;
@@ -546,11 +530,12 @@ static void *zeros(size_t count, size_t size, bool is_wanted, bool *is_fine)
     return memory;
 }
 
-bool spread_trial_init(struct spread_trial *trial, const struct spread_setting *setting)
+/* False when memory is out. */
+static bool allocate(struct spread_trial *trial)
 {
+    const struct spread_setting *setting = trial->setting;
     bool is_fine = true, is_gossip = setting->mode <= SPREAD_PUSH_PULL, has_rule = is_gossip && setting->stop != SPREAD_STOP_NEVER;
     bool has_timers = is_gossip && setting->has_timers, has_limit = is_gossip && setting->incoming_limit > 0;
-    *trial = (struct spread_trial){.setting = setting};
     trial->known = zeros(words(trial), sizeof *trial->known, true, &is_fine);
     trial->fresh = has_timers ? trial->known : zeros(words(trial), sizeof *trial->fresh, true, &is_fine);
     trial->active = is_gossip && !has_rule ? trial->known : zeros(words(trial), sizeof *trial->active, true, &is_fine);
@@ -561,11 +546,10 @@ bool spread_trial_init(struct spread_trial *trial, const struct spread_setting *
     trial->load = zeros(setting->nodes, sizeof *trial->load, is_gossip && setting->has_load, &is_fine);
     trial->order = zeros(setting->nodes, sizeof *trial->order, has_limit && !has_timers, &is_fine);
     trial->phase = zeros(setting->nodes, sizeof *trial->phase, has_timers, &is_fine);
-    trial->curve = zeros(SPREAD_CURVE_MAX, sizeof *trial->curve, true, &is_fine);
     return is_fine;
 }
 
-void spread_trial_deinit(struct spread_trial *trial)
+static void release(struct spread_trial *trial)
 {
     if (trial->active != trial->known) {
         free(trial->active);
@@ -580,5 +564,29 @@ void spread_trial_deinit(struct spread_trial *trial)
     free(trial->load);
     free(trial->order);
     free(trial->phase);
-    free(trial->curve);
+}
+
+bool spread_trial_run(const struct spread_setting *setting, uint32_t number, struct spread_outcome *outcome, struct spread_curve *curve)
+{
+    struct spread_trial trial = {.setting = setting, .curve = curve, .outcome.reach_at = {-1, -1, -1}};
+    if (!allocate(&trial)) {
+        release(&trial);
+        return false;
+    }
+
+    rng_init(&trial.rng, setting->seed);
+    uint64_t stream = rng_next(&trial.rng); /* every trial has a stream of its own, whoever runs it */
+    rng_init(&trial.rng, stream ^ (number + UINT64_C(1)) * UINT64_C(0xd1342543de82ef95));
+
+    if (setting->mode == SPREAD_CENTRAL || setting->mode == SPREAD_BROADCAST) {
+        direct(&trial);
+    } else if (setting->mode == SPREAD_ALL_TO_ALL) {
+        flood(&trial);
+    } else {
+        gossip(&trial);
+    }
+
+    *outcome = trial.outcome;
+    release(&trial);
+    return true;
 }

@@ -104,7 +104,7 @@ static struct outcome run(struct paper *paper, struct experiment *e, const char 
     e->all_s = must(calloc(crashes, sizeof *e->all_s));
     e->is_fine = must(calloc(e->clusters, sizeof *e->is_fine));
     paper_begin(paper, what, e->clusters);
-    crew_work(e->clusters, run_cluster, e, paper_done, paper);
+    crew_work(0, e->clusters, run_cluster, e, paper_done, paper);
     struct outcome outcome = {paper_median(e->first_s, crashes), paper_median(e->all_s, crashes), true};
     for (uint32_t i = 0; i < e->clusters; i++) {
         outcome.is_fine &= e->is_fine[i];
