@@ -14,9 +14,7 @@
 
 static void expect_rounds(enum spread_mode mode, uint32_t nodes, uint32_t fanout, double expected)
 {
-    double mean, p99, sd;
-    assert_true(paper_chain_rounds(mode, nodes, fanout, &mean, &p99, &sd));
-    assert_true(fabs(mean - expected) < 1e-6);
+    assert_true(fabs(paper_chain_rounds(mode, nodes, fanout).mean - expected) < 1e-6);
 }
 
 static void whoever_is_called_by_all_hears_in_one_round(void **state)
@@ -40,20 +38,19 @@ static void three_nodes_with_one_partner_can_be_worked_out(void **state)
 
 static void spread_and_tail_are_those_of_the_distribution(void **state)
 {
-    double mean, p99, sd;
     (void)state;
-    assert_true(paper_chain_rounds(SPREAD_PUSH, 3, 1, &mean, &p99, &sd)); /* 1 + geometric with 3/4 */
-    assert_true(fabs(sd - 2.0 / 3) < 1e-6);
-    assert_int_equal((int)p99, 5); /* 4^-3 is above 1 %, 4^-4 below */
+    struct paper_chain_rounds rounds = paper_chain_rounds(SPREAD_PUSH, 3, 1); /* 1 + geometric with 3/4 */
+    assert_true(fabs(rounds.sd - 2.0 / 3) < 1e-6);
+    assert_int_equal((int)rounds.p99, 5); /* 4^-3 is above 1 %, 4^-4 below */
 }
 
 static void the_order_of_blind_calls_does_not_matter(void **state)
 {
     double residue, copies;
     (void)state;
-    assert_true(paper_chain_blind_coin(2, 1, &residue, &copies));
+    paper_chain_blind_coin(2, 1, &residue, &copies);
     assert_true(fabs(residue) < 1e-12 && fabs(copies - 1) < 1e-12);
-    assert_true(paper_chain_blind_coin(3, 1, &residue, &copies)); /* the second one calls back, or the third */
+    paper_chain_blind_coin(3, 1, &residue, &copies); /* the second one calls back, or the third */
     assert_true(fabs(residue - 1.0 / 6) < 1e-12 && fabs(copies - 2.5 / 3) < 1e-12);
 }
 

@@ -17,7 +17,7 @@ static bool whole;
 
 static const struct part {
     const char *name;
-    bool (*run)(struct paper *paper);
+    void (*run)(struct paper *paper);
     bool is_long;
 } parts[] = {{"rounds", paper_rounds, false}, {"demers", paper_demers, false}, {"spread", paper_spread, false},
              {"swim", paper_swim, false},     {"crash", paper_crash, false},   {"lifeguard", paper_lifeguard, false},
@@ -70,8 +70,8 @@ static int run(void)
     paper.trials = (uint32_t)trial_count;
     printf("Published figures, exact ones and ours; %u trials, seed %llu\n", paper.trials, (unsigned long long)paper.seed);
     for (size_t i = 0; i < PART_COUNT; i++) {
-        if (is_wanted[i] && !parts[i].run(&paper)) {
-            return command_fail("out of memory");
+        if (is_wanted[i]) {
+            parts[i].run(&paper);
         }
         fflush(stdout);
     }

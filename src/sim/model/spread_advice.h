@@ -102,7 +102,7 @@ static inline double spread_advice_hot_s(const struct spread_advice *a)
     return fmax(spread_advice_hot_rounds(a) * a->interval_ms / 1000, SPREAD_SEALED_S);
 }
 
-/* Fills advice, the best possible one first; answers how many, 0 when memory is out. The defaults are best, then eager copies that fit a
+/* Fills advice, the best possible one first; answers how many. The defaults are best, then eager copies that fit a
  * budget, then the cheapest. With sites only the traffic between them counts. */
 size_t spread_advice_find(const struct spread_need *need, struct spread_advice advice[SPREAD_ADVICE_MAX], struct spread_membership *membership);
 

@@ -84,10 +84,9 @@ int spread_model_compare(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* values are sorted on the way. */
-static struct spread_statistic summary(double *values, uint32_t count)
+struct spread_statistic spread_model_summary(double *values, uint32_t count)
 {
-    struct spread_statistic s = {0};
+    struct spread_statistic s = {.trials = count};
     double sum = 0, squares = 0;
     for (uint32_t i = 0; i < count; i++) {
         sum += values[i];
@@ -125,7 +124,7 @@ static void summarise(const struct trials *all, double *values, struct spread_re
         for (uint32_t i = 0; i < count; i++) {
             values[i] = value_of(&all->outcomes[i], which, setting->nodes);
         }
-        *targets[which] = summary(values, count);
+        *targets[which] = spread_model_summary(values, count);
     }
     for (int share = 0; share < 3; share++) {
         uint32_t reached = 0;

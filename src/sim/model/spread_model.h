@@ -66,6 +66,7 @@ struct spread_setting {
 struct spread_statistic {
     double mean, sd, p50, p99, max; /* p = the smallest value that so many percent of the trials do not exceed */
     double p99_least, p99_most;     /* the true p99 lies between them, with a probability of 99.9 % */
+    uint32_t trials;
 };
 
 struct spread_result {
@@ -93,6 +94,8 @@ const char *spread_model_refuse(const struct spread_setting *setting);
 bool spread_model_run(const struct spread_setting *setting, unsigned threads, void (*is_done)(void *context, uint32_t trials), void *context,
                       struct spread_result *result);
 
+/* Sorts the values. */
+struct spread_statistic spread_model_summary(double *values, uint32_t count);
 /* Orders doubles for qsort. */
 int spread_model_compare(const void *a, const void *b);
 

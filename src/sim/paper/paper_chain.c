@@ -6,6 +6,8 @@
  */
 #include "sim/paper/paper_chain.h"
 
+#include "common/text.h"
+
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -116,16 +118,13 @@ static const struct row *row_of(struct chain *c, uint32_t u)
     }
     row->first = low;
     row->count = high - low + 1;
-    row->chances = malloc(row->count * sizeof *row->chances);
-    if (row->chances == NULL) {
-        return NULL;
-    }
+    row->chances = must(malloc(row->count * sizeof *row->chances));
     memcpy(row->chances, c->now + low, row->count * sizeof *row->chances);
     return row;
 }
 
 /* One round for the distribution `at` of ignorant nodes. */
-static bool advance(struct chain *c, const double *at, double *after)
+static void advance(struct chain *c, const double *at, double *after)
 {
     memset(after, 0, c->nodes * sizeof *after);
     after[0] = at[0];
@@ -134,49 +133,43 @@ static bool advance(struct chain *c, const double *at, double *after)
             continue;
         }
         const struct row *row = row_of(c, u);
-        if (row == NULL) {
-            return false;
-        }
         for (uint32_t i = 0; i < row->count; i++) {
             after[row->first + i] += at[u] * row->chances[i];
         }
     }
-    return true;
 }
 
-static void follow(struct chain *c, double *at, double *after, bool *is_fine, double *mean, double *p99, double *sd)
+static struct paper_chain_rounds follow(struct chain *c, double *at, double *after)
 {
-    double squares = 0;
+    double mean = 0, p99 = 0, squares = 0;
     at[c->nodes - 1] = 1;
-    *mean = *p99 = 0;
-    for (uint32_t round = 0; *is_fine && at[0] < 1 - 1e-10; round++) {
-        *mean += 1 - at[0];
+    for (uint32_t round = 0; at[0] < 1 - 1e-10; round++) {
+        mean += 1 - at[0];
         squares += (2.0 * round + 1) * (1 - at[0]);
-        *is_fine = advance(c, at, after);
+        advance(c, at, after);
         if (at[0] < 0.99 && after[0] >= 0.99) {
-            *p99 = round + 1;
+            p99 = round + 1;
         }
         double *swap = at;
         at = after;
         after = swap;
     }
-    *sd = sqrt(fmax(0, squares - *mean * *mean));
+    return (struct paper_chain_rounds){mean, p99, sqrt(fmax(0, squares - mean * mean))};
 }
 
-bool paper_chain_rounds(enum spread_mode mode, uint32_t nodes, uint32_t fanout, double *mean, double *p99, double *sd)
+struct paper_chain_rounds paper_chain_rounds(enum spread_mode mode, uint32_t nodes, uint32_t fanout)
 {
     struct chain c = {.mode = mode, .nodes = nodes, .fanout = fanout};
-    c.rows = calloc(nodes + 1, sizeof *c.rows);
-    c.hits = calloc((size_t)nodes * (fanout + 1), sizeof *c.hits);
-    c.now = calloc(nodes + 1, sizeof *c.now);
-    c.next = calloc(nodes + 1, sizeof *c.next);
-    double *at = calloc(nodes + 1, sizeof *at), *after = calloc(nodes + 1, sizeof *after);
-    bool is_fine = c.rows != NULL && c.hits != NULL && c.now != NULL && c.next != NULL && at != NULL && after != NULL;
-    if (is_fine) {
-        fill_hits(&c);
-        follow(&c, at, after, &is_fine, mean, p99, sd);
-    }
-    for (uint32_t u = 0; c.rows != NULL && u <= nodes; u++) {
+    c.rows = must(calloc(nodes + 1, sizeof *c.rows));
+    c.hits = must(calloc((size_t)nodes * (fanout + 1), sizeof *c.hits));
+    c.now = must(calloc(nodes + 1, sizeof *c.now));
+    c.next = must(calloc(nodes + 1, sizeof *c.next));
+    double *at = must(calloc(nodes + 1, sizeof *at)), *after = must(calloc(nodes + 1, sizeof *after));
+
+    fill_hits(&c);
+    struct paper_chain_rounds rounds = follow(&c, at, after);
+
+    for (uint32_t u = 0; u <= nodes; u++) {
         free(c.rows[u].chances);
     }
     free(c.rows);
@@ -185,19 +178,16 @@ bool paper_chain_rounds(enum spread_mode mode, uint32_t nodes, uint32_t fanout, 
     free(c.next);
     free(at);
     free(after);
-    return is_fine;
+    return rounds;
 }
 
 /* Known nodes go up, those who still call go down: state (known, callers), visited in that order. A call that changes nothing is left out
  * by dividing by the chance that one changes something. */
-bool paper_chain_blind_coin(uint32_t nodes, uint32_t k, double *residue, double *copies)
+void paper_chain_blind_coin(uint32_t nodes, uint32_t k, double *residue, double *copies)
 {
-    double *now = calloc(nodes + 2, sizeof *now), *next = calloc(nodes + 2, sizeof *next), heard = 0, stops = 1.0 / k;
-    bool is_fine = now != NULL && next != NULL;
-    if (is_fine) {
-        now[1] = 1;
-    }
-    for (uint32_t known = 1; is_fine && known <= nodes; known++) {
+    double *now = must(calloc(nodes + 2, sizeof *now)), *next = must(calloc(nodes + 2, sizeof *next)), heard = 0, stops = 1.0 / k;
+    now[1] = 1;
+    for (uint32_t known = 1; known <= nodes; known++) {
         double is_new = (nodes - known) / (nodes - 1.0);
         for (uint32_t callers = known; callers > 0; callers--) {
             double chance = now[callers], changes = 1 - (1 - is_new) * (1 - stops);
@@ -215,5 +205,4 @@ bool paper_chain_blind_coin(uint32_t nodes, uint32_t k, double *residue, double 
     *copies = k * heard / nodes; /* each that hears calls k times on average */
     free(now);
     free(next);
-    return is_fine;
 }

@@ -7,11 +7,15 @@
 
 #include "sim/model/spread_model.h"
 
+struct paper_chain_rounds {
+    double mean, p99, sd;
+};
+
 /* Rounds until everybody knows: synchronous, distinct partners, no loss, any number of incoming calls. Time and memory grow with the
- * square of the nodes (with calls of those who know, time a little faster): for thousands. False when memory is out. */
-bool paper_chain_rounds(enum spread_mode mode, uint32_t nodes, uint32_t fanout, double *mean, double *p99, double *sd);
+ * square of the nodes (with calls of those who know, time a little faster): for thousands. */
+struct paper_chain_rounds paper_chain_rounds(enum spread_mode mode, uint32_t nodes, uint32_t fanout);
 
 /* Push, blind, coin 1/k: the share that never hears, and copies per node. In which order calls are made does not matter to either. */
-bool paper_chain_blind_coin(uint32_t nodes, uint32_t k, double *residue, double *copies);
+void paper_chain_blind_coin(uint32_t nodes, uint32_t k, double *residue, double *copies);
 
 #endif

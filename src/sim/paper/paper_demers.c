@@ -48,24 +48,19 @@ static void row_of(struct paper *paper, uint32_t k, const char *name, const char
 {
     char what[64];
     snprintf(what, sizeof what, "k = %u: %s", k, name);
-    paper_row(paper, &(struct paper_row){
-                         .what = what, .published = published, .exact = exact, .ours = s->mean, .sd = s->sd, .trials = paper->trials});
+    paper_mean_row(paper, what, published, exact, s);
 }
 
-static bool demers_rows(struct paper *paper, enum spread_mode mode, enum spread_stop stop, const struct demers_row *rows, uint32_t count)
+static void demers_rows(struct paper *paper, enum spread_mode mode, enum spread_stop stop, const struct demers_row *rows, uint32_t count)
 {
     for (uint32_t k = 1; k <= count; k++) {
         struct demers_row row = rows[k - 1];
-        struct spread_result r;
+        struct spread_setting setting = {.nodes = SITES, .mode = mode, .fanout = 1, .stop = stop, .stop_after = k};
+        struct spread_result r = paper_measure(paper, setting);
         char s[16], m[16], last[16];
-        if (!paper_measure(paper, (struct spread_setting){.nodes = SITES, .mode = mode, .fanout = 1, .stop = stop, .stop_after = k}, &r)) {
-            return false;
-        }
         if (stop == SPREAD_STOP_BLIND_COIN) {
             double residue, copies;
-            if (!paper_chain_blind_coin(SITES, k, &residue, &copies)) {
-                return false;
-            }
+            paper_chain_blind_coin(SITES, k, &residue, &copies);
             snprintf(s, sizeof s, "%.5f", residue);
             snprintf(m, sizeof m, "%.4f", copies);
             snprintf(last, sizeof last, "%.3f", chain_of_strangers());
@@ -80,23 +75,18 @@ static bool demers_rows(struct paper *paper, enum spread_mode mode, enum spread_
             row_of(paper, k, "t_last, cycles", row.published_last, row.exact_last, &r.rounds);
         }
     }
-    return true;
 }
 
-bool paper_demers(struct paper *paper)
+void paper_demers(struct paper *paper)
 {
     paper_section(paper, "Demers et al. 1987, Table 1: push, feedback, counter k",
                   "1,000 sites; k useless calls in a row end interest; useful = the other did not know at the start of the cycle");
-    if (!demers_rows(paper, SPREAD_PUSH, SPREAD_STOP_FEEDBACK_COUNTER, table_1, 5)) {
-        return false;
-    }
+    demers_rows(paper, SPREAD_PUSH, SPREAD_STOP_FEEDBACK_COUNTER, table_1, 5);
     paper_section(paper, "Demers et al. 1987, Table 2: push, blind, coin 1/k",
                   "after every call, interest ends with probability 1/k; exact: a Markov chain, calls in any order");
-    if (!demers_rows(paper, SPREAD_PUSH, SPREAD_STOP_BLIND_COIN, table_2, 5)) {
-        return false;
-    }
+    demers_rows(paper, SPREAD_PUSH, SPREAD_STOP_BLIND_COIN, table_2, 5);
     paper_section(
         paper, "Demers et al. 1987, Table 3: pull, feedback, counter k",
         "all pull; a cycle with a needy caller resets the server's counter, one with others only counts, one without changes nothing");
-    return demers_rows(paper, SPREAD_PULL, SPREAD_STOP_FEEDBACK_COUNTER, table_3, 3);
+    demers_rows(paper, SPREAD_PULL, SPREAD_STOP_FEEDBACK_COUNTER, table_3, 3);
 }

@@ -26,25 +26,18 @@ static const struct printed {
 };
 #define PRINTED_COUNT (sizeof printed / sizeof printed[0])
 
-static bool setting_rows(struct paper *paper, const struct printed *row)
+static void setting_rows(struct paper *paper, const struct printed *row)
 {
     struct spread_setting setting = {.nodes = row->nodes, .mode = row->mode, .fanout = row->fanout};
-    uint32_t trials = paper_trials(paper, row->nodes);
-    struct spread_result r;
+    struct spread_result r = paper_measure(paper, setting);
     struct spread_theory theory = {0};
     char what[64], mean[16], p99[16], sd[16];
     bool is_exact = row->nodes <= (row->mode == SPREAD_PULL ? EXACT_PULL_NODES_MAX : EXACT_NODES_MAX);
-    if (!paper_measure(paper, setting, &r)) {
-        return false;
-    }
     if (is_exact) {
-        double exact_mean, exact_p99, exact_sd;
-        if (!paper_chain_rounds(row->mode, row->nodes, row->fanout, &exact_mean, &exact_p99, &exact_sd)) {
-            return false;
-        }
-        snprintf(mean, sizeof mean, "%.4f", exact_mean);
-        snprintf(p99, sizeof p99, "%.0f", exact_p99);
-        snprintf(sd, sizeof sd, "%.3f", exact_sd);
+        struct paper_chain_rounds exact = paper_chain_rounds(row->mode, row->nodes, row->fanout);
+        snprintf(mean, sizeof mean, "%.4f", exact.mean);
+        snprintf(p99, sizeof p99, "%.0f", exact.p99);
+        snprintf(sd, sizeof sd, "%.3f", exact.sd);
     } else {
         spread_theory_of(&setting, &theory);
     }
@@ -56,7 +49,7 @@ static bool setting_rows(struct paper *paper, const struct printed *row)
                                          .theory = theory.rounds,
                                          .ours = r.rounds.mean,
                                          .sd = r.rounds.sd,
-                                         .trials = trials});
+                                         .trials = r.rounds.trials});
     snprintf(what + length, sizeof what - (size_t)length, ", p99");
     paper_p99_row(paper, what, row->p99, is_exact ? p99 : NULL, &r.rounds, true);
     if (row->sd != NULL) {
@@ -66,12 +59,11 @@ static bool setting_rows(struct paper *paper, const struct printed *row)
                                              .exact = is_exact ? sd : NULL,
                                              .ours = r.rounds.sd,
                                              .sd = r.rounds.sd * 0.9,
-                                             .trials = trials});
+                                             .trials = r.rounds.trials});
     }
-    return true;
 }
 
-static bool other_rows(struct paper *paper)
+static void other_rows(struct paper *paper)
 {
     static const struct {
         const char *what, *mean, *p99;
@@ -86,38 +78,28 @@ static bool other_rows(struct paper *paper)
     };
     paper_section(paper, "The same under other rules", "one incoming call per round; timers of their own, news used at once (periods)");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct spread_result r;
+        struct spread_result r = paper_measure(paper, rows[i].setting);
         char what[64];
-        if (!paper_measure(paper, rows[i].setting, &r)) {
-            return false;
-        }
-        paper_row(paper, &(struct paper_row){.what = rows[i].what,
-                                             .published = rows[i].mean,
-                                             .ours = r.rounds.mean,
-                                             .sd = r.rounds.sd,
-                                             .trials = paper_trials(paper, rows[i].setting.nodes)});
+        paper_mean_row(paper, rows[i].what, rows[i].mean, NULL, &r.rounds);
         snprintf(what, sizeof what, "%s, p99", rows[i].what);
         if (rows[i].p99 != NULL) {
             paper_p99_row(paper, what, rows[i].p99, NULL, &r.rounds, false);
         }
     }
-    return true;
 }
 
-bool paper_rounds(struct paper *paper)
+void paper_rounds(struct paper *paper)
 {
     paper_section(
         paper, "Rounds until everybody knows",
         "synchronous, partners distinct, no loss, any number of incoming calls; exact: a Markov chain; ~: a formula, see sim spread");
     for (size_t i = 0; i < PRINTED_COUNT; i++) {
-        if (!setting_rows(paper, &printed[i])) {
-            return false;
-        }
+        setting_rows(paper, &printed[i]);
     }
-    return other_rows(paper);
+    other_rows(paper);
 }
 
-bool paper_sizes(struct paper *paper)
+void paper_sizes(struct paper *paper)
 {
     paper_section(paper, "Rounds until everybody knows, all sizes",
                   "as above; the smaller the share of trials, the larger the network; formulas neglect the luck of the first calls");
@@ -128,10 +110,7 @@ bool paper_sizes(struct paper *paper)
                 bool is_it = printed[j].nodes == row.nodes && printed[j].mode == row.mode && printed[j].fanout == row.fanout;
                 row = is_it ? printed[j] : row;
             }
-            if (!setting_rows(paper, &row)) {
-                return false;
-            }
+            setting_rows(paper, &row);
         }
     }
-    return true;
 }

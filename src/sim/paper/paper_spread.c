@@ -5,22 +5,25 @@
  */
 #include "sim/paper/paper.h"
 #include "sim/model/spread_report.h"
+#include "common/text.h"
 
 #include <math.h>
 
-uint32_t paper_trials(const struct paper *paper, uint32_t nodes)
+static uint32_t count_trials(const struct paper *paper, uint32_t nodes)
 {
     uint32_t share = nodes > 1000 ? nodes / 1000 : 1, least = share > 100 ? 20 : 50;
     return paper->trials / share > least ? paper->trials / share : least;
 }
 
-bool paper_measure(struct paper *paper, struct spread_setting setting, struct spread_result *result)
+struct spread_result paper_measure(struct paper *paper, struct spread_setting setting)
 {
-    setting.trials = paper_trials(paper, setting.nodes);
+    struct spread_result result;
+    setting.trials = count_trials(paper, setting.nodes);
     setting.seed = paper->seed;
     setting.rounds_max = setting.rounds_max > 0 ? setting.rounds_max : 10000;
     paper_begin(paper, spread_report_mode(setting.mode), setting.trials);
-    return spread_model_run(&setting, 0, paper->watch == NULL ? NULL : paper_done, paper, result);
+    must(spread_model_run(&setting, 0, paper_done, paper, &result) ? &result : NULL);
+    return result;
 }
 
 void paper_p99_row(struct paper *paper, const char *what, const char *published, const char *exact, const struct spread_statistic *s,
@@ -33,12 +36,13 @@ void paper_p99_row(struct paper *paper, const char *what, const char *published,
                          .what = what, .published = published, .exact = exact, .ours = s->p99, .trials = 1, .least = least, .most = most});
 }
 
-static void mean_row(struct paper *paper, const char *what, const char *exact, const struct spread_statistic *s, uint32_t nodes)
+void paper_mean_row(struct paper *paper, const char *what, const char *published, const char *exact, const struct spread_statistic *s)
 {
-    paper_row(paper, &(struct paper_row){.what = what, .exact = exact, .ours = s->mean, .sd = s->sd, .trials = paper_trials(paper, nodes)});
+    paper_row(paper,
+              &(struct paper_row){.what = what, .published = published, .exact = exact, .ours = s->mean, .sd = s->sd, .trials = s->trials});
 }
 
-static bool residue_rows(struct paper *paper)
+static void residue_rows(struct paper *paper)
 {
     static const struct {
         const char *name;
@@ -51,14 +55,10 @@ static bool residue_rows(struct paper *paper)
                     {"push, blind, coin 1/3", SPREAD_STOP_BLIND_COIN, 3}};
     paper_section(paper, "s = e^-m for every push variant", "1,000 sites; published: the residue that our m gives; within 2 %");
     for (size_t i = 0; i < sizeof variants / sizeof variants[0]; i++) {
-        struct spread_result r;
+        struct spread_setting setting = {
+            .nodes = 1000, .mode = SPREAD_PUSH, .fanout = 1, .stop = variants[i].stop, .stop_after = variants[i].k};
+        struct spread_result r = paper_measure(paper, setting);
         char published[16];
-        if (!paper_measure(paper,
-                           (struct spread_setting){
-                               .nodes = 1000, .mode = SPREAD_PUSH, .fanout = 1, .stop = variants[i].stop, .stop_after = variants[i].k},
-                           &r)) {
-            return false;
-        }
         snprintf(published, sizeof published, "%.5f", exp(-r.payloads.mean));
         paper_row(paper, &(struct paper_row){.what = variants[i].name,
                                              .exact = published,
@@ -67,10 +67,9 @@ static bool residue_rows(struct paper *paper)
                                              .trials = paper->trials,
                                              .slack = 0.02});
     }
-    return true;
 }
 
-static bool anti_entropy_rows(struct paper *paper)
+static void anti_entropy_rows(struct paper *paper)
 {
     static const struct {
         enum spread_mode mode;
@@ -85,55 +84,45 @@ static bool anti_entropy_rows(struct paper *paper)
                   "p/e is the limit for small p, to a relative p; exact: p (pn-1)/(n-1), and p (1-1/(n-1))^((1-p)n)");
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         double p = steps[i].before, n = steps[i].nodes;
-        struct spread_result r;
+        struct spread_setting setting = {
+            .nodes = steps[i].nodes, .mode = steps[i].mode, .fanout = 1, .rounds_max = 1, .origins = (uint32_t)lround((1 - p) * n)};
+        struct spread_result r = paper_measure(paper, setting);
         char published[16], exact[16];
-        if (!paper_measure(
-                paper,
-                (struct spread_setting){
-                    .nodes = steps[i].nodes, .mode = steps[i].mode, .fanout = 1, .rounds_max = 1, .origins = (uint32_t)lround((1 - p) * n)},
-                &r)) {
-            return false;
-        }
         bool is_pull = steps[i].mode == SPREAD_PULL;
         snprintf(published, sizeof published, "%.4e", is_pull ? p * p : p / exp(1));
         snprintf(exact, sizeof exact, "%.4e", is_pull ? p * (p * n - 1) / (n - 1) : p * pow(1 - 1 / (n - 1), (1 - p) * n));
-        mean_row(paper, steps[i].what, exact, &r.residue, steps[i].nodes);
+        paper_mean_row(paper, steps[i].what, NULL, exact, &r.residue);
         paper_row(paper, &(struct paper_row){.what = is_pull ? "  against p^2" : "  against p/e",
                                              .published = published,
                                              .ours = r.residue.mean,
                                              .sd = r.residue.sd,
-                                             .trials = paper_trials(paper, steps[i].nodes),
+                                             .trials = r.residue.trials,
                                              .slack = is_pull ? 0 : p});
     }
-    return true;
 }
 
-static bool broadcast_rows(struct paper *paper)
+static void broadcast_rows(struct paper *paper)
 {
-    struct spread_result r;
-    if (!paper_measure(paper,
-                       (struct spread_setting){.nodes = 128,
-                                               .mode = SPREAD_PUSH,
-                                               .fanout = 3,
-                                               .has_timers = true,
-                                               .stop = SPREAD_STOP_TRANSMITS,
-                                               .stop_after = spread_model_transmits(4, 128)},
-                       &r)) {
-        return false;
-    }
+    struct spread_setting setting = {.nodes = 128,
+                                     .mode = SPREAD_PUSH,
+                                     .fanout = 3,
+                                     .has_timers = true,
+                                     .stop = SPREAD_STOP_TRANSMITS,
+                                     .stop_after = spread_model_transmits(4, 128)};
+    struct spread_statistic s = paper_measure(paper, setting).rounds;
     paper_section(paper, "memberlist's broadcast, n = 128",
                   "every 200 ms to 3 nodes, 4 * ceil(log10(n + 1)) = 12 copies each; seconds until the last one hears");
-    struct spread_statistic s = r.rounds;
     double *const values[] = {&s.mean, &s.sd, &s.p99, &s.p99_least, &s.p99_most};
     for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
         *values[i] *= 0.2;
     }
-    mean_row(paper, "mean", "0.71", &s, 128);
+    paper_mean_row(paper, "mean", NULL, "0.71", &s);
     paper_p99_row(paper, "p99", NULL, "1.00", &s, false);
-    return true;
 }
 
-bool paper_spread(struct paper *paper)
+void paper_spread(struct paper *paper)
 {
-    return residue_rows(paper) && anti_entropy_rows(paper) && broadcast_rows(paper);
+    residue_rows(paper);
+    anti_entropy_rows(paper);
+    broadcast_rows(paper);
 }

@@ -11,7 +11,6 @@
 
 #include "common/text.h"
 
-#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -61,24 +60,16 @@ static double spread_once(struct spreading *s)
 
 static void tell(struct paper *paper, const char *what, const char *mean, const char *p99, double *values, uint32_t count)
 {
-    double sum = 0, squares = 0;
+    struct spread_statistic s = spread_model_summary(values, count);
     char text[64];
-    for (uint32_t i = 0; i < count; i++) {
-        sum += values[i];
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        squares += (values[i] - sum / count) * (values[i] - sum / count);
-    }
-    qsort(values, count, sizeof *values, spread_model_compare);
-    double sd = sqrt(squares / (count - 1));
-    paper_row(paper, &(struct paper_row){.what = what, .published = mean, .ours = sum / count, .sd = sd, .trials = count});
+    paper_mean_row(paper, what, mean, NULL, &s);
     snprintf(text, sizeof text, "%s, the slowest of %u at most p99", what, count);
     if (count <= 100) { /* with more, some are slower */
-        paper_claim(paper, text, values[count - 1] <= atof(p99) * 1.1);
+        paper_claim(paper, text, s.max <= atof(p99) * 1.1);
     }
 }
 
-static bool measure(struct paper *paper, enum hearsay_store_mode mode, const char *what, const char *mean, const char *p99)
+static void measure(struct paper *paper, enum hearsay_store_mode mode, const char *what, const char *mean, const char *p99)
 {
     struct cluster_options options = {.world = world_options_quiet(paper->seed + mode), .on_event = on_event};
     uint32_t count = paper->trials * KEYS_PER_HUNDRED / 100;
@@ -110,13 +101,13 @@ static bool measure(struct paper *paper, enum hearsay_store_mode mode, const cha
     free(s.trial_of);
     free(values);
     cluster_destroy(cluster);
-    return true;
 }
 
-bool paper_store(struct paper *paper)
+void paper_store(struct paper *paper)
 {
     paper_section(paper, "Periods until all 1000 have a write, by the production core",
                   "timers of their own, no eager copies; published: the model's");
-    return measure(paper, HEARSAY_PUSH, "push k = 3", "4.97", "6.5") && measure(paper, HEARSAY_PULL, "pull k = 3", "3.31", "4.6") &&
-           measure(paper, HEARSAY_PUSH_PULL, "push-pull k = 3", "2.04", "2.7");
+    measure(paper, HEARSAY_PUSH, "push k = 3", "4.97", "6.5");
+    measure(paper, HEARSAY_PULL, "pull k = 3", "3.31", "4.6");
+    measure(paper, HEARSAY_PUSH_PULL, "push-pull k = 3", "2.04", "2.7");
 }

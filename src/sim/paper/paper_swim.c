@@ -124,7 +124,7 @@ static void false_rows(struct paper *paper, struct rng *rng)
     }
 }
 
-bool paper_swim(struct paper *paper)
+void paper_swim(struct paper *paper)
 {
     struct rng rng;
     rng_init(&rng, paper->seed ^ 0x5357494d);
@@ -133,5 +133,4 @@ bool paper_swim(struct paper *paper)
     detection_rows(paper, &rng);
     paper_section(paper, "SWIM: one probe fails by loss alone, (1-(1-p)^2) (1-(1-p)^4)^k", "independent loss p per message, no suspicion");
     false_rows(paper, &rng);
-    return true;
 }
