@@ -9,8 +9,6 @@
 
 #include "sim/world/host.h"
 
-struct parcel;
-
 /* What hosts do; `from` runs a node. */
 void network_send(struct host *from, const struct hearsay_address *to, struct hearsay_bytes bytes);
 void network_open(struct host *host, const struct hearsay_address *to, uint32_t stream);

@@ -16,12 +16,12 @@ struct pipe_end {
     uint32_t stream;                /* the node's id; 0 = not accepted yet */
     bool is_open;
     bool is_carrying;               /* an event will carry the first segment over */
-    struct parcel *first, **last;   /* segments on their way to the other end */
+    struct parcel_queue flying;     /* segments on their way to the other end */
     uint64_t ready_at;              /* of the last one */
-    struct parcel *unsent, **unsent_end; /* segments that wait for their turn on a capped link */
+    struct parcel_queue unsent;     /* segments that wait for their turn on a capped link */
     uint64_t turn_at;               /* when the first of them gets it */
     uint32_t failures;              /* attempts in a row that found the way blocked */
-    uint64_t unsent_bytes, flying_bytes; /* in the lists `unsent` and `first` */
+    uint64_t unsent_bytes, flying_bytes; /* in those queues */
     uint64_t backlog_bytes;         /* the newest of those bytes, for which the socket has had no room yet */
     bool is_writable;               /* the backlog has shrunk, and the node has not heard of it */
 };
@@ -44,7 +44,7 @@ void pipe_open_end(struct pipe *pipe, uint8_t side, struct host *host, uint32_t 
 /* The node has given an open end this id; 0 = none. */
 void pipe_name_end(struct pipe_end *end, uint32_t stream);
 void pipe_close_end(struct world *world, struct pipe *pipe, uint8_t side);
-void pipe_drop_segments(struct world *world, struct pipe *pipe, uint8_t side);
+void pipe_drop_segments(struct pipe_end *end);
 /* Moves as much of the backlog into the socket as fits. */
 void pipe_fill_socket(struct pipe_end *end);
 
