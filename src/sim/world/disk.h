@@ -10,23 +10,19 @@
 #include "sim/world/world.h"
 
 struct disk {
-    struct disk_row *rows; /* sorted by key */
+    struct hearsay_entry *rows; /* sorted by key; each owns its key and value */
     uint32_t count, capacity;
     uint64_t hlc_mark, purge_hlc;
     uint64_t keep_hlc; /* a purged tombstone stays for so long */
     struct hearsay_meeting *meetings;
     uint32_t meeting_count;
     /* The batch under way: a copy. */
-    struct disk_row *under_way;
+    struct hearsay_entry *under_way;
     uint32_t under_way_count;
     bool is_writing;
     uint64_t under_way_mark, under_way_purge;
     struct hearsay_meeting *under_way_meetings;
     uint32_t under_way_meeting_count;
-};
-
-struct disk_row {
-    struct hearsay_entry entry; /* key and value are the row's own */
 };
 
 void disk_deinit(struct disk *d);

@@ -79,25 +79,22 @@ static void make_room(struct heap *heap, uint32_t number)
     }
 }
 
+/* Fills the place, or moves the entry up or down from there. */
+static void settle(struct heap *heap, uint32_t place, struct heap_entry entry)
+{
+    if (place > 0 && is_before(&entry, &heap->entries[(place - 1) / HEAP_CHILDREN])) {
+        rise(heap, place, entry);
+    } else {
+        sink(heap, place, entry);
+    }
+}
+
 void heap_set(struct heap *heap, uint32_t number, uint64_t at)
 {
     make_room(heap, number);
     uint32_t place = heap->places[number];
-    struct heap_entry entry = {.at = at, .number = number};
-    if (place == 0) {
-        entry.order = heap->next_order++;
-        rise(heap, heap->count++, entry);
-        return;
-    }
-    uint64_t old = heap->entries[place - 1].at;
-    if (old == at) {
-        return;
-    }
-    entry.order = heap->next_order++;
-    if (at < old) {
-        rise(heap, place - 1, entry);
-    } else {
-        sink(heap, place - 1, entry);
+    if (place == 0 || heap->entries[place - 1].at != at) {
+        settle(heap, place == 0 ? heap->count++ : place - 1, (struct heap_entry){at, heap->next_order++, number});
     }
 }
 
@@ -109,13 +106,8 @@ void heap_remove(struct heap *heap, uint32_t number)
     uint32_t place = heap->places[number] - 1;
     heap->places[number] = 0;
     struct heap_entry last = heap->entries[--heap->count];
-    if (last.number == number) {
-        return;
-    }
-    if (place > 0 && is_before(&last, &heap->entries[(place - 1) / HEAP_CHILDREN])) {
-        rise(heap, place, last);
-    } else {
-        sink(heap, place, last);
+    if (last.number != number) {
+        settle(heap, place, last);
     }
 }
 
