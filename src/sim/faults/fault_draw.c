@@ -8,33 +8,33 @@
 
 #define DRAWN_NETWORK_FAULTS 2 /* at most so many in a search */
 
-const struct fault_name fault_names[FAULT_KINDS] = {
-    [FAULT_CRASH] = {"crash", "kill the process; it starts again at the end"},
-    [FAULT_SWITCH_OFF] = {"switch_off", "the machine goes silent; it starts again at the end"},
-    [FAULT_LEAVE] = {"leave", "say goodbye and stop; it starts again at the end"},
-    [FAULT_JOIN] = {"join", "new nodes join"},
-    [FAULT_FREEZE] = {"freeze", "stop the process as SIGSTOP does"},
-    [FAULT_BLOCK] = {"block", "messages wait both ways while timers fire on time"},
-    [FAULT_SLOW] = {"slow", "little CPU: runs for run of every slice"},
-    [FAULT_SKEW] = {"skew", "the clock jumps ahead and drifts"},
-    [FAULT_CUT] = {"cut", "two crowds do not hear each other"},
-    [FAULT_CUT_ONE_WAY] = {"cut_one_way", "the second crowd does not hear the first"},
-    [FAULT_PARTITION] = {"partition", "these on one side, the others on the other"},
-    [FAULT_LINK] = {"link", "loss, latency, duplication, reordering, bursts, bandwidth"},
-    [FAULT_GARBAGE] = {"garbage", "noise arrives"},
-    [FAULT_EVENT] = {"event", "send a user event"},
-    [FAULT_TAGS] = {"tags", "change tags"},
-    [FAULT_ISOLATE] = {"isolate", "each of these hears nobody and is heard by nobody"},
-    [FAULT_FLAP] = {"flap", "the line comes and goes: it works for run of every slice"},
-    [FAULT_REJECT] = {"reject", "a firewall drops datagrams and refuses new connections"},
-    [FAULT_REFUSE] = {"refuse", "new connections are refused, datagrams get through"},
-    [FAULT_IGNORE] = {"ignore", "new connections get no answer, datagrams get through"},
-    [FAULT_MOVE] = {"move", "the machine goes; the node starts at once at another address"},
-    [FAULT_INHERIT] = {"inherit", "the machines go; each node starts at once at the address that another one had"},
-    [FAULT_PARTIAL_DNS] = {"partial_dns", "DNS names only these nodes to whoever starts"},
-    [FAULT_BEQUEATH] = {"bequeath", "the machines go; nodes of another cluster get their addresses within a second"},
-    [FAULT_DROP_UDP] = {"drop_udp", "datagrams are lost, connections work"},
-    [FAULT_WRITE] = {"write", "write new keys to the store"},
+const char *const fault_names[FAULT_KINDS] = {
+    [FAULT_CRASH] = "crash",
+    [FAULT_SWITCH_OFF] = "switch_off",
+    [FAULT_LEAVE] = "leave",
+    [FAULT_JOIN] = "join",
+    [FAULT_FREEZE] = "freeze",
+    [FAULT_BLOCK] = "block",
+    [FAULT_SLOW] = "slow",
+    [FAULT_SKEW] = "skew",
+    [FAULT_CUT] = "cut",
+    [FAULT_CUT_ONE_WAY] = "cut_one_way",
+    [FAULT_PARTITION] = "partition",
+    [FAULT_LINK] = "link",
+    [FAULT_GARBAGE] = "garbage",
+    [FAULT_EVENT] = "event",
+    [FAULT_TAGS] = "tags",
+    [FAULT_ISOLATE] = "isolate",
+    [FAULT_FLAP] = "flap",
+    [FAULT_REJECT] = "reject",
+    [FAULT_REFUSE] = "refuse",
+    [FAULT_IGNORE] = "ignore",
+    [FAULT_MOVE] = "move",
+    [FAULT_INHERIT] = "inherit",
+    [FAULT_PARTIAL_DNS] = "partial_dns",
+    [FAULT_BEQUEATH] = "bequeath",
+    [FAULT_DROP_UDP] = "drop_udp",
+    [FAULT_WRITE] = "write",
 };
 
 static uint64_t between(struct rng *rng, uint64_t least, uint64_t most)
@@ -253,6 +253,6 @@ void fault_text(const struct fault *fault, char *text, size_t size)
         (void)snprintf(again, sizeof again, fault->until_us < UINT64_MAX / 4 ? ", every %.1f s until %.1f s" : ", every %.1f s",
                        (double)fault->every_us / 1e6, (double)fault->until_us / 1e6);
     }
-    (void)snprintf(text, size, "%s of %s at %.1f s%s%s%s", fault_names[fault->kind].name, who, (double)fault->at_us / 1e6, lasts, again,
+    (void)snprintf(text, size, "%s of %s at %.1f s%s%s%s", fault_names[fault->kind], who, (double)fault->at_us / 1e6, lasts, again,
                    ways[fault->way]);
 }

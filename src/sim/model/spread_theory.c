@@ -9,7 +9,8 @@
 
 #define PHASES 256 /* of the timers that are told apart */
 
-double spread_theory_next(const struct spread_setting *setting, double ignorant)
+/* The share that does not know after one more round. */
+static double rounds_next(const struct spread_setting *setting, double ignorant)
 {
     double n = setting->nodes, k = setting->fanout, call = 1 - setting->loss, answered = call * call, knowing = 1 - ignorant;
     double not_pushed = pow(1 - k * call / (n - 1), n * knowing);
@@ -75,7 +76,7 @@ static void mean_field(const struct spread_setting *setting, struct spread_theor
             break;
         }
         steps += unfinished;
-        ignorant = has_timers ? timers_next(setting, &timers, ignorant) : spread_theory_next(setting, ignorant);
+        ignorant = has_timers ? timers_next(setting, &timers, ignorant) : rounds_next(setting, ignorant);
         if (theory->curve_count < SPREAD_CURVE_MAX) {
             theory->curve[theory->curve_count++] = 1 - ignorant;
         }

@@ -17,7 +17,5 @@ struct spread_theory {
 
 /* False when there is nothing to say. */
 bool spread_theory_of(const struct spread_setting *setting, struct spread_theory *theory);
-/* The share that does not know after one more round. */
-double spread_theory_next(const struct spread_setting *setting, double ignorant);
 
 #endif

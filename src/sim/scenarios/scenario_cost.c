@@ -152,7 +152,7 @@ bool scenario_cost_is_bearable(const struct scenario *scenario, uint32_t nodes, 
         struct cost cost = cost_of(fault, end_of(fault, scenario, &run), &run);
         if (cost.seconds > BEARABLE_S) {
             char subject[48];
-            (void)snprintf(subject, sizeof subject, "fault %zu (%s)", i + 1, fault_names[fault->kind].name);
+            (void)snprintf(subject, sizeof subject, "fault %zu (%s)", i + 1, fault_names[fault->kind]);
             return refuse(subject, cost, error, size);
         }
     }
