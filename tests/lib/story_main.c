@@ -45,7 +45,7 @@ static void tell(void **state)
     c->program = telling->line->program;
     telling->entry->tell(c);
     if (telling->line->digests) {
-        printf("%s seed %llu digest %016llx\n", c->title, (unsigned long long)c->seed, (unsigned long long)world_digest(c->world));
+        printf("%s seed %llu digest %016llx\n", c->title, (unsigned long long)c->seed, (unsigned long long)c->world->digest);
     }
 }
 

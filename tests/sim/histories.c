@@ -475,7 +475,7 @@ int main(int argc, char **argv)
 
     printf("%lu histories, %lu failed; all disks had lost %lu of %lu changes\n", totals->histories, totals->failures, totals->excused_keys,
            totals->keys);
-    disk_deinit(&backup);
+    disk_wipe(&backup);
     cluster_destroy(cluster);
     return totals->failures > 0;
 }

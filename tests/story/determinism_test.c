@@ -70,7 +70,7 @@ static uint64_t digest_of(uint64_t seed)
     assert_int_equal(hearsay_leave(world->hosts[10]->node, world->now), HEARSAY_OK);
     host_drain(world->hosts[10]);
     live(world, 15);
-    uint64_t digest = world_digest(world);
+    uint64_t digest = world->digest;
     world_destroy(world);
     return digest;
 }

@@ -1296,7 +1296,7 @@ STORY(a_deleted_key_stays_deleted_after_all_disks_were_replaced_and_an_old_one_r
     crash(c, n1 | n2); /* only the disk of n2 has the notes now */
     restart(c, n2);
     restart_with(c, n1, &old, n2);
-    disk_deinit(&old);
+    disk_wipe(&old);
     advance(c, seconds(30));
     expect(c, store_of(c, n1).entries == 1 && store_of(c, n2).entries == 1, "one key is left, not %" PRIu64, store_of(c, n2).entries);
 }
@@ -1354,7 +1354,7 @@ STORY(a_copy_from_before_the_first_meeting_becomes_equal_after_a_purge)
     write_until_shown(c, n1, "k", 10, true);
     advance(c, seconds(120));
     restart_with(c, n1, &old, n2);
-    disk_deinit(&old);
+    disk_wipe(&old);
     expect_complete_within(c, seconds(30), n1);
     expect(c, store_of(c, n1).entries == 10 && store_of(c, n2).entries == 10, "the deleted keys stay deleted");
 }
@@ -1677,7 +1677,7 @@ STORY(clocks_that_leap_by_a_year_let_no_delete_be_forgotten)
     restart_with(c, n3, &snapshot, n1);
     expect_equal_within(c, seconds(60), 1, 3);
     expect(c, !has(c, n3, "token0", NULL), "the key stays deleted");
-    disk_deinit(&snapshot);
+    disk_wipe(&snapshot);
 }
 
 STORY(clocks_that_leap_by_a_year_pause_the_purge)
@@ -1720,7 +1720,7 @@ STORY(a_restored_disk_keeps_its_keys_beside_new_disks_that_were_born_under_an_ol
     restart_with(c, n1, &snapshot, n2);
     expect_equal_within(c, seconds(60), 1, 2);
     expect(c, store_of(c, n2).entries == 7, "all seven keys are there, not %" PRIu64, store_of(c, n2).entries);
-    disk_deinit(&snapshot);
+    disk_wipe(&snapshot);
 }
 
 static void with_brief_notes(struct story *c, struct hearsay_options *o, unsigned number)

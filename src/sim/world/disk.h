@@ -25,13 +25,13 @@ struct disk {
     uint32_t under_way_meeting_count;
 };
 
-void disk_deinit(struct disk *d);
 /* Begins a batch. */
 void disk_begin(struct disk *d, const struct hearsay_persist *persist);
 /* It is on the disk. */
 void disk_commit(struct disk *d);
 /* The process died: what was under way is there or not. */
 void disk_crash(struct disk *d, bool is_written);
+/* Also frees its memory. */
 void disk_wipe(struct disk *d);
 /* What a backup has, or a snapshot of the machine: everything but the batch under way. What was in `to` is gone. */
 void disk_copy(struct disk *to, const struct disk *from);
