@@ -140,12 +140,7 @@ static void on_packet(void *context, struct host *from, struct host *, struct he
     c->packet_wait_max_us = wait > c->packet_wait_max_us ? wait : c->packet_wait_max_us;
 }
 
-struct item_cluster *item_cluster_create(uint32_t nodes, struct link link, uint64_t seed)
-{
-    return item_cluster_create_in(nodes, (struct world_options){.seed = seed, .link = link});
-}
-
-struct item_cluster *item_cluster_create_in(uint32_t nodes, struct world_options world)
+struct item_cluster *item_cluster_create(uint32_t nodes, struct world_options world)
 {
     struct item_cluster *c = must(calloc(1, sizeof *c));
     struct cluster_options options = {.world = world, .on_event = on_event, .context = c};

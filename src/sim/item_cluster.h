@@ -45,10 +45,8 @@ struct item_cluster {
     uint8_t bytes[HEARSAY_MANIFEST_MAX];
 };
 
-/* The nodes know each other from the start. */
-struct item_cluster *item_cluster_create(uint32_t nodes, struct link link, uint64_t seed);
-/* The same with the seed, link, sites and topology of these options. */
-struct item_cluster *item_cluster_create_in(uint32_t nodes, struct world_options world);
+/* Takes the seed, link, sites and topology of these options. The nodes know each other from the start. */
+struct item_cluster *item_cluster_create(uint32_t nodes, struct world_options world);
 void item_cluster_destroy(struct item_cluster *c);
 /* Returns the number of the item. */
 uint32_t item_cluster_send(struct item_cluster *c, uint32_t seat, uint64_t size, bool is_invalid);

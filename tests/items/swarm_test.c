@@ -20,7 +20,7 @@ static struct item_cluster *c;
 
 static void gather(uint32_t nodes)
 {
-    c = item_cluster_create(nodes, (struct link){.latency_us = 1000, .bytes_per_second = 10 * RATE}, seed);
+    c = item_cluster_create(nodes, (struct world_options){.seed = seed, .link = {.latency_us = 1000, .bytes_per_second = 10 * RATE}});
 }
 
 static int scatter(void **)
@@ -58,7 +58,7 @@ static void everybody_fetches_each_byte_once_and_helps(void **)
 
 static void a_long_link_is_filled(void **)
 {
-    c = item_cluster_create(2, (struct link){.latency_us = 50000, .bytes_per_second = 10 * RATE}, seed);
+    c = item_cluster_create(2, (struct world_options){.seed = seed, .link = {.latency_us = 50000, .bytes_per_second = 10 * RATE}});
     assert_true(item_cluster_finish(c, item_cluster_send(c, 0, 16 * MIB, false), 3 * SECOND));
 }
 

@@ -89,7 +89,7 @@ static int run_sim_items(void)
         return EXIT_USAGE;
     }
     struct link link = {.latency_us = (uint32_t)t.latency_ms * 1000, .bytes_per_second = (uint32_t)t.mbit * 125000};
-    struct item_cluster *c = item_cluster_create((uint32_t)t.nodes, link, t.seed);
+    struct item_cluster *c = item_cluster_create((uint32_t)t.nodes, (struct world_options){.seed = t.seed, .link = link});
     run_trial(c, &t);
     print_trial(c, &t);
     item_cluster_destroy(c);

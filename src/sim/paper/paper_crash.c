@@ -127,15 +127,6 @@ static struct paper_median ratio(struct paper_median a, struct paper_median b)
     return (struct paper_median){a.value / b.value, a.least / b.most, a.most / b.least};
 }
 
-static void large(struct paper *paper)
-{
-    struct experiment e = {.nodes = 1000, .alpha = 4, .beta = 6, .clusters = 8, .victims = 10};
-    struct outcome outcome = run(paper, &e, "crashes, n = 1000");
-    median_row(paper, "n = 1000 (4,6): first detection, p50, s", "13.7", outcome.first);
-    median_row(paper, "n = 1000 (4,6): everybody knows, p50, s", "14.3", outcome.all);
-    paper_claim(paper, "n = 1000: everybody noticed every crash, and nobody else was called failed", outcome.is_fine);
-}
-
 void paper_crash(struct paper *paper)
 {
     uint32_t clusters = paper->trials / 20 > 12 ? paper->trials / 20 : 12;
@@ -152,6 +143,10 @@ void paper_crash(struct paper *paper)
     median_row(paper, "n = 128 (4,6) / (5,6): everybody knows", "0.835", ratio(at_4.all, at_5.all));
     paper_claim(paper, "n = 128: everybody noticed every crash, and nobody else was called failed", at_5.is_fine && at_4.is_fine);
     if (paper->is_whole) {
-        large(paper);
+        struct experiment large = {.nodes = 1000, .alpha = 4, .beta = 6, .clusters = 8, .victims = 10};
+        struct outcome outcome = run(paper, &large, "crashes, n = 1000");
+        median_row(paper, "n = 1000 (4,6): first detection, p50, s", "13.7", outcome.first);
+        median_row(paper, "n = 1000 (4,6): everybody knows, p50, s", "14.3", outcome.all);
+        paper_claim(paper, "n = 1000: everybody noticed every crash, and nobody else was called failed", outcome.is_fine);
     }
 }

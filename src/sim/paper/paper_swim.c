@@ -6,7 +6,6 @@
 #include "sim/paper/paper.h"
 
 #include <math.h>
-#include <stdlib.h>
 
 enum { NODES_MAX = 128 };
 
