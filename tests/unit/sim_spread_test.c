@@ -10,7 +10,6 @@
 
 #include "sim/model/spread_advice.h"
 #include "sim/model/spread_model.h"
-#include "sim/model/spread_plot.h"
 #include "sim/model/spread_report.h"
 #include "sim/model/spread_theory.h"
 

@@ -7,7 +7,6 @@
 #include "cli/base/value.h"
 #include "common/input/blanks.h"
 
-#include "sim/model/spread_plot.h"
 #include "sim/model/spread_report.h"
 
 #include <errno.h>
