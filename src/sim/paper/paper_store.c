@@ -91,7 +91,7 @@ static void measure(struct paper *paper, enum hearsay_store_mode mode, const cha
     for (uint32_t i = 0; is_good && i < count; i++) {
         values[i] = spread_once(&s);
         is_good = values[i] >= 0;
-        paper_done(paper, 1);
+        paper_done(paper, i + 1);
     }
     if (is_good) {
         tell(paper, what, mean, p99, values, count);
