@@ -209,7 +209,8 @@ static uint32_t direct_copies(const struct detector *d, const struct turn *turn,
 
 static void accuse_target(struct detector *d, struct turn *turn, const struct sweep_ring *ring, const struct sweep_target *target)
 {
-    if (detector_leaves_to_hubs(d, target->slot)) {
+    /* With a lower incarnation, another process has the name by now, and it has not been asked. */
+    if (detector_leaves_to_hubs(d, target->slot) || members_read(d->members, target->slot)->incarnation < target->incarnation) {
         return;
     }
 
