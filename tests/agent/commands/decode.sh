@@ -42,6 +42,10 @@ for line in 'name="sketch" cells=36 ' 'name="want" facts=[1-9]' 'name="facts"$' 
     'user-event .* sender="a" life=[0-9]+ number=2 age_ms=[1-9]'; do
     grep -Eq -- "$line" "$work/out" || fail "no line with $line: $(cat "$work/out")"
 done
+repair='03 81 a6 526570616972 da'
+echo "$repair 0009 09 0000000000000001" | decodes 0 'name="fetch" '
+echo "$repair 001e 04 02 0000000000000002 00000000 0000000000000001 0000000000000003" | decodes 0 'name="ask" history="large-events" '
+echo '03 81 a7 4d657373616765 da 0006 0101 61 62 6869' | decodes 0 '^    message +from="a" to="b" payload='
 # every message of the store has a name
 for kind in 1 2 3 4 5 6 7 8 9 a b c; do
     echo "48 1$kind 0000018d 00000000 ffff ffff" | decodes 0 '^    store-[a-z0-9-]+ +hlc_ms='
