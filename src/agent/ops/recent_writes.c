@@ -37,11 +37,6 @@ struct recent_writes {
     struct recent_write ring[RECENT_WRITES_MAX];
 };
 
-static uint64_t later(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 /* ---- recording ---- */
 
 static uint64_t extend_head_start(struct agent *agent, size_t bytes)
@@ -52,10 +47,8 @@ static uint64_t extend_head_start(struct agent *agent, size_t bytes)
 
     struct recent_writes *r = agent->recent_writes;
     uint64_t now = hearsay_uv_now(agent->uv);
-    r->head_start_until = later(r->head_start_until, now + HEAD_START_US) + bytes * HEAD_START_US_PER_BYTE;
-    if (r->head_start_until > now + HEAD_START_MOST_US) {
-        r->head_start_until = now + HEAD_START_MOST_US;
-    }
+    uint64_t until = max_u64(r->head_start_until, now + HEAD_START_US) + bytes * HEAD_START_US_PER_BYTE;
+    r->head_start_until = min_u64(until, now + HEAD_START_MOST_US);
     return r->head_start_until;
 }
 
@@ -71,7 +64,7 @@ void recent_writes_add(struct agent *agent, struct hearsay_bytes key, size_t val
     struct recent_writes *r = agent->recent_writes;
     struct recent_write *w = &r->ring[r->added++ % RECENT_WRITES_MAX];
     if (!w->patient.is_over) {
-        r->unasked_until = later(r->unasked_until, w->head_start_until);
+        r->unasked_until = max_u64(r->unasked_until, w->head_start_until);
     }
 
     w->ticket = ticket;
@@ -187,7 +180,7 @@ void recent_writes_begin_wait(struct agent *agent, struct write_wait *wait)
         if (question->ticket != 0) {
             wait->tickets[wait->count++] = question->ticket;
         } else {
-            unasked_until = later(unasked_until, open[i]->head_start_until);
+            unasked_until = max_u64(unasked_until, open[i]->head_start_until);
         }
     }
     wait->until = wait->grants_head_start ? unasked_until : 0;

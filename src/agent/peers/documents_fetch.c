@@ -101,8 +101,7 @@ static enum program program_of(const struct agent *agent, const struct source *s
 
 static uint64_t span_ms_for(size_t answers)
 {
-    uint64_t ms = answers <= FEW_ANSWERS ? 0 : answers / ANSWERS_PER_MS;
-    return ms < DOCUMENT_SPAN_MS_MAX ? ms : DOCUMENT_SPAN_MS_MAX;
+    return answers <= FEW_ANSWERS ? 0 : min_u64(answers / ANSWERS_PER_MS, DOCUMENT_SPAN_MS_MAX);
 }
 
 /* Asks the members that owe the page by name if the names fit, since a Serf agent logs each query that is for it. */

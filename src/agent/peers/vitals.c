@@ -156,7 +156,7 @@ static hearsay_err ask_members(struct agent *agent, struct cached *entry)
 {
     struct vitals *v = (struct vitals *)entry;
     uint64_t population = poll_population(agent);
-    v->every_ms = population * EACH_MS > EVERY_MS ? population * EACH_MS : EVERY_MS;
+    v->every_ms = max_u64(population * EACH_MS, EVERY_MS);
     list_members(agent, v);
     if (population < 2) {
         cache_finish(agent, entry);
