@@ -31,12 +31,7 @@ static bool has_socket(pid_t process, unsigned inode)
     }
 
     bool is_found = false;
-    while (!is_found) {
-        const struct dirent *entry = readdir(descriptors);
-        if (entry == NULL) {
-            break;
-        }
-
+    for (const struct dirent *entry; !is_found && (entry = readdir(descriptors)) != NULL;) {
         char target[sizeof wanted] = "";
         is_found = readlinkat(dirfd(descriptors), entry->d_name, target, sizeof target - 1) > 0 && strcmp(target, wanted) == 0;
     }
@@ -53,12 +48,7 @@ static pid_t find_holder(unsigned inode, bool (*is_candidate)(const void *contex
     }
 
     pid_t found = 0;
-    while (found == 0) {
-        const struct dirent *entry = readdir(processes);
-        if (entry == NULL) {
-            break;
-        }
-
+    for (const struct dirent *entry; found == 0 && (entry = readdir(processes)) != NULL;) {
         pid_t process = (pid_t)strtol(entry->d_name, NULL, 10);
         if (process > 0 && is_candidate(context, process) && has_socket(process, inode)) {
             found = process;
