@@ -39,12 +39,11 @@ bool dns_name_parse(struct dns_name *name, const char *text)
         return true;
     }
     do {
-        const char *dot = strchr(text, '.');
-        size_t length = dot == NULL ? strlen(text) : (size_t)(dot - text);
+        size_t length = strcspn(text, ".");
         if (!dns_name_add(name, bytes_of(text, length))) {
             return false;
         }
-        text += length + (dot != NULL);
+        text += length + (text[length] == '.');
     } while (*text != '\0');
     return true;
 }
@@ -57,24 +56,18 @@ bool dns_name_next(const struct dns_name *name, size_t *position, struct hearsay
     return length > 0;
 }
 
-static bool is_same(const uint8_t *a, const uint8_t *b, size_t size)
-{
-    for (size_t i = 0; i < size; i++) {
-        if (ascii_lower(a[i]) != ascii_lower(b[i])) {
-            return false;
-        }
-    }
-    return true;
-}
-
 bool dns_label_equal(struct hearsay_bytes a, struct hearsay_bytes b)
 {
-    return a.size == b.size && is_same(a.data, b.data, a.size);
+    bool is_same = a.size == b.size;
+    for (size_t i = 0; is_same && i < a.size; i++) {
+        is_same = ascii_lower(a.data[i]) == ascii_lower(b.data[i]);
+    }
+    return is_same;
 }
 
 bool dns_name_equal(const struct dns_name *a, const struct dns_name *b)
 {
-    return a->size == b->size && is_same(a->bytes, b->bytes, a->size); /* lengths are below 'A' */
+    return dns_label_equal(bytes_of(a->bytes, a->size), bytes_of(b->bytes, b->size)); /* lengths are below 'A' */
 }
 
 bool dns_name_is_below(const struct dns_name *name, const struct dns_name *zone, size_t *rest)
@@ -84,5 +77,5 @@ bool dns_name_is_below(const struct dns_name *name, const struct dns_name *zone,
     while (name->size - position > zone->size && dns_name_next(name, &position, &label)) {
     }
     *rest = position;
-    return name->size - position == zone->size && is_same(name->bytes + position, zone->bytes, zone->size);
+    return dns_label_equal(bytes_of(name->bytes + position, name->size - position), bytes_of(zone->bytes, zone->size));
 }

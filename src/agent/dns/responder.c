@@ -101,19 +101,18 @@ static void server_name(const struct responder *r, struct dns_name *name)
 
 static bool put_soa(struct reply *reply, enum dns_section section)
 {
-    static const uint32_t numbers[] = {1, 3600, 600, 86400, 0}; /* serial, refresh, retry, expire; then how long a "no" lasts */
     const struct responder *r = reply->r;
+    const uint32_t numbers[] = {1, 3600, 600, 86400, r->ttl_s}; /* serial, refresh, retry, expire; then how long a "no" lasts */
     struct dns_name server, mailbox;
     uint8_t room[2 * DNS_NAME_MAX + sizeof numbers];
     struct writer data = writer_of(room, sizeof room);
     server_name(r, &server);
-    dns_name_clear(&mailbox);
-    (void)dns_name_add(&mailbox, bytes_of_string("hostmaster"));
+    (void)dns_name_parse(&mailbox, "hostmaster");
     (void)dns_name_add_all(&mailbox, &r->domain);
     writer_put(&data, server.bytes, server.size);
     writer_put(&data, mailbox.bytes, mailbox.size);
     for (int i = 0; i < 5; i++) {
-        writer_u32(&data, i == 4 ? r->ttl_s : numbers[i]);
+        writer_u32(&data, numbers[i]);
     }
     struct dns_record record = {.name = &r->domain, .type = DNS_SOA, .data = writer_bytes(&data)};
     return put(reply, section, &record);

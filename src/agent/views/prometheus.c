@@ -181,11 +181,10 @@ static void put_serf(const struct agent *agent, const struct hearsay_stats *s, s
 void view_metrics(const struct agent *agent, const char *names, const char *accept, struct text *out)
 {
     struct hearsay_stats stats = agent_stats(agent);
-    struct hearsay_store_stats store = agent_store_stats(agent);
     if (wants(names, "hearsay")) {
         put_own(agent, strstr(accept, "version=0.0.4") != NULL, out);
         put_failures(out);
-        if (store.is_on) {
+        if (agent_store_stats(agent).is_on) {
             put_services(agent->catalog, out);
             put_vanished_services(agent, out);
         }
