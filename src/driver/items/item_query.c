@@ -52,8 +52,7 @@ static hearsay_err send_answer(struct hearsay_uv *uv, uint64_t query, const char
     put_text(&w, "Install", has_install && hearsay_uv_item_details(uv, id, &details) ? installs[details.install] : "none", text_max);
     put_text(&w, "Problem", r != NULL && is_kept ? r->failure : item.problem, text_max);
     put_key(&w, "Bytes", MSGPACK_U32);
-    writer_u16(&w, (uint16_t)(item.stored_bytes >> 16));
-    writer_u16(&w, (uint16_t)item.stored_bytes);
+    writer_u32(&w, (uint32_t)item.stored_bytes);
     return hearsay_uv_respond(uv, query, bytes, w.size);
 }
 

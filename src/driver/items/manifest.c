@@ -91,10 +91,9 @@ static void put_short_text(struct writer *w, const char *text, const char *endin
 
 static void manifest_put_head(struct writer *w, const struct manifest *m)
 {
-    uint8_t numbers[17] = {manifest_is_extended(m) ? 2 : 1};
-    bytes_put_u64(numbers + 1, m->size);
-    bytes_put_u64(numbers + 9, m->sent_ms);
-    writer_put(w, numbers, sizeof numbers);
+    writer_u8(w, manifest_is_extended(m) ? 2 : 1);
+    writer_u64(w, m->size);
+    writer_u64(w, m->sent_ms);
     put_short_text(w, m->name, "");
     put_short_text(w, m->from, m->marks);
     if (manifest_is_extended(m)) {

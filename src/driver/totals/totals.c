@@ -116,7 +116,7 @@ static uint64_t take_ttl(struct totals *t, uint64_t now, struct share *share)
 
 static uint64_t interval_us(const struct totals *t, uint64_t now)
 {
-    uint64_t ms = t->interval_ms < TOTALS_INTERVAL_MAX_MS ? t->interval_ms : TOTALS_INTERVAL_MAX_MS;
+    uint64_t ms = min_u64(t->interval_ms, TOTALS_INTERVAL_MAX_MS);
     if (now < t->hurry_until && t->hurry_ms < ms) {
         ms = t->hurry_ms;
     }
@@ -126,7 +126,7 @@ static uint64_t interval_us(const struct totals *t, uint64_t now)
 /* A gauge that is set again in time must not expire at the other members while it waits for its next write. */
 static void hurry_for_gauge(struct totals *t, uint64_t now, uint64_t ttl_ms)
 {
-    uint64_t ms = ttl_ms / 4 > TOTALS_HURRY_MIN_MS ? ttl_ms / 4 : TOTALS_HURRY_MIN_MS;
+    uint64_t ms = max_u64(ttl_ms / 4, TOTALS_HURRY_MIN_MS);
     if (ttl_ms == 0 || ms >= TOTALS_INTERVAL_MAX_MS) {
         return;
     }
@@ -134,12 +134,8 @@ static void hurry_for_gauge(struct totals *t, uint64_t now, uint64_t ttl_ms)
     if (now >= t->hurry_until || ms < t->hurry_ms) {
         t->hurry_ms = ms;
     }
-    if (t->hurry_until < now + ttl_ms * 1000) {
-        t->hurry_until = now + ttl_ms * 1000;
-    }
-    if (t->write_at > now + ms * 1000) {
-        t->write_at = now + ms * 1000;
-    }
+    t->hurry_until = max_u64(t->hurry_until, now + ttl_ms * 1000);
+    t->write_at = min_u64(t->write_at, now + ms * 1000);
 }
 
 /* Writes or deletes the share's entry. A deleted share that has no entry is removed instead. */
