@@ -42,10 +42,8 @@ int tape_error(const struct tape *tape);
 /* tape_close calls on_incomplete if the file lacks its end. */
 void tape_on_incomplete(struct tape *tape, void (*on_incomplete)(void *user, const char *cause), void *user);
 void tape_close(struct tape *tape);
-/* Puts a cipher in front of *cipher that records the nonces. *cipher must outlive the node. */
-void tape_listen(struct tape *tape, struct hearsay_cipher *cipher);
-/* The same for a matcher: what it answers is recorded. */
-void tape_watch(struct tape *tape, struct hearsay_matcher *matcher);
+/* Wraps the matcher of the options, and their cipher if they have one, so that the answers and the nonces are recorded. */
+void tape_listen(struct tape *tape, struct hearsay_options *options);
 /* Records what the node is created with. First of all records. */
 void tape_options(struct tape *tape, uint64_t now, const struct hearsay_options *options);
 
