@@ -17,8 +17,6 @@ struct joins {
 
 /* Ends all joins and says so to those who wait. */
 void joins_stop(struct joins *j);
-/* As hearsay_uv_join. */
-void joins_begin(struct joins *j, const char *const *peers, size_t count, bool replay, hearsay_uv_joined done, void *user);
 /* Returns false if the event is not about seeds. */
 bool joins_on_event(struct joins *j, const struct hearsay_event *event);
 

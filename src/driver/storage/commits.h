@@ -31,7 +31,7 @@ bool commits_was_full(const struct commits *commits);
 size_t commits_waiting(const struct commits *commits);
 /* Reports no further batch. Calls finished (may be NULL) when all complete batches are written. */
 void commits_finish(struct commits *commits, void (*finished)(void *context));
-/* After that, or after the loop has ended: writes the rest and frees. NULL is fine. */
+/* After that, or after the loop has ended: writes the rest and frees. */
 void commits_stop(struct commits *commits);
 
 #endif

@@ -22,7 +22,6 @@ bool durable_open(struct durable *d, const char *folder, struct hearsay_options 
 bool durable_load(struct durable *d, char *error, size_t size);
 void durable_start(struct durable *d);
 void durable_persist(struct durable *d, const struct hearsay_persist *persist);
-size_t durable_waiting(const struct durable *d);
 /* Holds the door until the rest is written and the storage is closed. */
 void durable_stop(struct durable *d);
 /* Closes the storage at once, after a start that failed. */
