@@ -32,4 +32,9 @@ bool item_is_damage(int error);
 void item_fetch_again(struct item_host *h, struct item_record *r);
 void item_check(struct item_host *h, const struct item_record *r);
 
+/* These two are in item_send.c. */
+void item_send_held(struct item_host *h);
+/* Offers the items that the node sent alone if their dates turn out right, and reports the others. */
+void item_send_lone(struct item_host *h);
+
 #endif
