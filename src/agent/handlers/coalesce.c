@@ -212,8 +212,7 @@ void coalesce_event(struct coalesce *c, const struct hearsay_event *event, uint6
 
 static uint64_t due_of(const struct coalesce *c, const struct coalesce_pile *pile)
 {
-    uint64_t period = pile->first_ms + c->period_ms, quiet = pile->last_ms + c->quiet_ms;
-    return pile->waiting == 0 ? 0 : period < quiet ? period : quiet;
+    return pile->waiting == 0 ? 0 : min_u64(pile->first_ms + c->period_ms, pile->last_ms + c->quiet_ms);
 }
 
 uint64_t coalesce_due_ms(const struct coalesce *c)

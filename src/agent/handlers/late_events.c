@@ -129,15 +129,10 @@ void late_events_resume(struct late_events *l, const struct hearsay_event *event
     l->last_ms = now_ms;
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 uint64_t late_events_due_ms(const struct late_events *l)
 {
-    uint64_t period_at = l->first_ms + least(l->period_ms, PERIOD_MOST_MS), quiet_at = l->last_ms + least(l->quiet_ms, QUIET_MOST_MS);
-    return l->count == 0 ? 0 : least(period_at, quiet_at);
+    uint64_t period_at = l->first_ms + min_u64(l->period_ms, PERIOD_MOST_MS), quiet_at = l->last_ms + min_u64(l->quiet_ms, QUIET_MOST_MS);
+    return l->count == 0 ? 0 : min_u64(period_at, quiet_at);
 }
 
 /* ---- releasing ---- */

@@ -110,8 +110,7 @@ static void note_failure(struct watcher *w, const char *failure, uint64_t now_ms
     }
     snprintf(w->failure, sizeof w->failure, "%.*s", (int)strcspn(failure, ":"), failure); /* the output may contain secrets */
 
-    uint64_t pause_ms = w->is_repeat ? 2 * w->pause_ms : PAUSE_FIRST_MS;
-    w->pause_ms = pause_ms < PAUSE_MOST_MS ? pause_ms : PAUSE_MOST_MS;
+    w->pause_ms = min_u64(w->is_repeat ? 2 * w->pause_ms : PAUSE_FIRST_MS, PAUSE_MOST_MS);
     w->repeat_at = now_ms + w->pause_ms;
 }
 

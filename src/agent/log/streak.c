@@ -4,6 +4,8 @@
  */
 #include "agent/log/streak.h"
 
+#include "core/base/bytes.h"
+
 #define LASTING_MS 30000
 #define PAUSE_MS 25000 /* a write may wait for 10 s, and many clients ask every 15 s */
 #define PATIENCE_LEAST_MS 10000
@@ -28,9 +30,5 @@ bool streak_is_lasting(const struct streak *streak, uint64_t least)
 
 uint64_t streak_patience_ms(const struct streak *streak)
 {
-    uint64_t ms = 2 * streak->longest_pause_ms;
-    if (ms < PATIENCE_LEAST_MS) {
-        return PATIENCE_LEAST_MS;
-    }
-    return ms < PAUSE_MS ? ms : PAUSE_MS;
+    return min_u64(max_u64(2 * streak->longest_pause_ms, PATIENCE_LEAST_MS), PAUSE_MS);
 }

@@ -264,8 +264,7 @@ static void put_all(const struct snapshot *s, struct text *out)
 
 static bool is_long(const struct snapshot *s)
 {
-    size_t by_nodes = 2 * BYTES_PER_NODE * s->places->alive;
-    return s->written > (by_nodes > COMPACT_BYTES ? by_nodes : COMPACT_BYTES);
+    return s->written > max_u64(2 * BYTES_PER_NODE * s->places->alive, COMPACT_BYTES);
 }
 
 bool snapshot_begin(struct snapshot *s, struct snapshot_write *write)
