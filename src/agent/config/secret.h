@@ -14,8 +14,8 @@ bool secret_resolve(char **value, enum secret_form form, const char *what, char 
 void secret_note_readable(struct words *list, const char *path);
 /* Moves an environment variable into *value unless that is set; the variable and its memory are wiped. */
 void secret_from_environment(char **value, const char *name);
-/* Sixteen bytes that tell nothing about the secret. */
-void secret_digest(const char *secret, uint8_t digest[16]);
+/* Sixteen bytes that tell nothing about the key: what sha256sum begins with for its base64. */
+void secret_digest(const struct hearsay_key *key, uint8_t digest[16]);
 /* The content of a keyring file. It is secret. */
 void secret_put_keyring(struct text *out, const struct hearsay_key *keys, size_t count);
 /* Replaces the file atomically; only its owner may read it. */

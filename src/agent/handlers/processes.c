@@ -5,6 +5,7 @@
 #include "agent/handlers/processes.h"
 
 #include "agent/base/text.h"
+#include "common/fs.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -23,23 +24,9 @@ struct words processes_read(pid_t pid, const char *name)
 {
     struct words words = {0};
     char *path = text_format("/proc/%d/%s", (int)pid, name);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    free(path);
-    if (fd < 0) {
-        return words;
-    }
-
     struct text content = {0};
-    char piece[4096];
-    while (content.size < FILE_BYTES_MAX) {
-        ssize_t size = read(fd, piece, sizeof piece);
-        if (size <= 0) {
-            break;
-        }
-
-        text_put(&content, piece, (size_t)size);
-    }
-    close(fd);
+    (void)fs_read_file(AT_FDCWD, path, FILE_BYTES_MAX - 1, &content);
+    free(path);
 
     for (size_t at = 0; at < content.size; at += strlen(content.data + at) + 1) {
         lists_add_word(&words, content.data + at);

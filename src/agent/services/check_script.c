@@ -108,12 +108,9 @@ static struct hearsay_bytes base_name(struct hearsay_bytes path)
 /* Does a program follow this word, which runs on this host and with the agent's limits? Not so after ssh or docker. */
 static bool leads_to_program(struct hearsay_bytes word)
 {
-    static const char *const starters[] = {"exec", "env", "nice", "timeout", "sh", "bash", "dash", "ash", "if", "then", "else", "!", "{"};
-    bool is_so = word.data[0] == '-' || isdigit(word.data[0]) || memchr(word.data, '=', word.size) != NULL;
-    for (size_t i = 0; i < sizeof starters / sizeof starters[0]; i++) {
-        is_so |= bytes_equal(base_name(word), bytes_of_string(starters[i]));
-    }
-    return is_so;
+    static const char starters[] = "exec,env,nice,timeout,sh,bash,dash,ash,if,then,else,!,{";
+    bool is_argument = word.data[0] == '-' || isdigit(word.data[0]) || memchr(word.data, '=', word.size) != NULL;
+    return is_argument || lists_has_name(starters, base_name(word));
 }
 
 static bool runs_program(const char *command, struct hearsay_bytes path)
