@@ -101,8 +101,7 @@ static bool is_agent(pid_t pid)
     return is_found;
 }
 
-/* Returns whether it has spared an agent. */
-static bool signal_members(pid_t group, int signal)
+bool processes_signal_all_but_agents(pid_t group, int signal)
 {
     DIR *processes = opendir("/proc");
     if (processes == nullptr) {
@@ -128,10 +127,5 @@ static bool signal_members(pid_t group, int signal)
 
 bool processes_group_has_agent(pid_t group)
 {
-    return signal_members(group, 0);
-}
-
-void processes_signal_all_but_agents(pid_t group, int signal)
-{
-    (void)signal_members(group, signal);
+    return processes_signal_all_but_agents(group, 0);
 }

@@ -17,7 +17,7 @@ void processes_visit_tree(pid_t pid, void (*visit)(void *context, pid_t pid), vo
 
 /* An agent is a program named hearsay or serf whose command is `agent`. keeper.sh has the same rule. */
 bool processes_group_has_agent(pid_t group);
-/* Sends the signal to each process of the group that is no agent. */
-void processes_signal_all_but_agents(pid_t group, int signal);
+/* Sends the signal to each process of the group that is no agent. Returns whether it has spared an agent. */
+bool processes_signal_all_but_agents(pid_t group, int signal);
 
 #endif
