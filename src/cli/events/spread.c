@@ -208,14 +208,13 @@ static int ask(struct client *client, const char *name, uint64_t ltime)
 {
     uint8_t room[2048];
     char error[1024];
-    uint64_t seq;
     struct writer w = writer_of(room, sizeof room);
     fields_write(&w, FIELDS(field_str("Name", name), field_uint("LTime", ltime), field_bool("Items", ltime == 0)));
     if (w.is_full) {
         return command_fail("this is longer than any event's name");
     }
     client->wait_ms = WAIT_MS; /* the agent waits for the others */
-    if (!client_send(client, "spread", writer_bytes(&w)) || !client_header(client, &seq, error, sizeof error, false)) {
+    if (!client_send(client, "spread", writer_bytes(&w)) || !client_header(client, error, sizeof error, false)) {
         return EXIT_FAILED;
     }
     if (strcmp(error, "Unsupported command") == 0) {

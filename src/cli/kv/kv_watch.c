@@ -52,8 +52,7 @@ static bool is_known(struct hearsay_bytes event)
 static int follow(struct client *client)
 {
     char error[1024];
-    uint64_t seq;
-    while (client_header(client, &seq, error, sizeof error, true)) {
+    while (client_header(client, error, sizeof error, true)) {
         struct hearsay_bytes object;
         struct kv_item item;
         if (error[0] != '\0') {

@@ -49,7 +49,6 @@ static int run(int count, char **arguments)
     uint8_t room[ROOM], peer_room[ROOM];
     struct writer w = writer_of(room, sizeof room), peers = writer_of(peer_room, sizeof peer_room);
     char error[1024];
-    uint64_t seq;
     for (int i = 0; i < count; i++) {
         address_drop_secrets(arguments[i]);
         msgpack_put_str(&peers, bytes_of_string(arguments[i]));
@@ -60,7 +59,7 @@ static int run(int count, char **arguments)
     }
     struct client *client = client_connect();
     client->wait_ms = JOIN_WAIT_MS;
-    if (!client_send(client, "join", writer_bytes(&w)) || !client_header(client, &seq, error, sizeof error, false)) {
+    if (!client_send(client, "join", writer_bytes(&w)) || !client_header(client, error, sizeof error, false)) {
         return EXIT_FAILED;
     }
     if (error[0] != 0) {

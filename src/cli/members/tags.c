@@ -41,8 +41,7 @@ static bool put_request(struct writer *w)
 static void say_if_not_kept(struct client *client)
 {
     char answer[200];
-    uint64_t seq;
-    if (client_send(client, "tags-kept", bytes_of(NULL, 0)) && client_header(client, &seq, answer, sizeof answer, true) &&
+    if (client_send(client, "tags-kept", bytes_of(NULL, 0)) && client_header(client, answer, sizeof answer, true) &&
         strcmp(answer, "not kept") == 0) {
         fputs("The change holds until the agent restarts or reloads. To keep it, give the agent a data_dir or a tags_file.\n", stderr);
     }

@@ -65,9 +65,9 @@ static int watch(struct client *client, uint64_t stream, uint64_t monitor)
 {
     bool is_streaming = false, is_monitoring = false;
     char error[1024];
-    uint64_t seq;
-    while (client_header(client, &seq, error, sizeof error, true)) {
+    while (client_header(client, error, sizeof error, true)) {
         struct hearsay_bytes object;
+        uint64_t seq = client->answered_seq;
         bool *is_open = seq == stream ? &is_streaming : seq == monitor ? &is_monitoring : NULL;
         if (error[0] != 0) {
             return command_fail("%s%s", error, seq == monitor ? "; there are trace, debug, info, warn and err" : "");
