@@ -21,6 +21,11 @@ static inline uint64_t clock_now_us(void)
     return clock_us(CLOCK_MONOTONIC);
 }
 
+static inline uint64_t clock_now_ms(void)
+{
+    return clock_now_us() / 1000;
+}
+
 static inline uint64_t clock_unix_ms(void)
 {
     return clock_us(CLOCK_REALTIME) / 1000;

@@ -22,11 +22,9 @@ static bool refuse(const char *text, const char *fault)
 {
     const char *colon = strrchr(text, ':');
     if (colon != NULL && strcmp(fault, ADDRESS_PORT_FAULT) == 0) {
-        command_fail("%s: '%s' is no port; %s", text, colon + 1, fault);
-    } else {
-        command_fail("%s: not an address; %s", text, fault);
+        return COMMAND_FAIL_FALSE("%s: '%s' is no port; %s", text, colon + 1, fault);
     }
-    return false;
+    return COMMAND_FAIL_FALSE("%s: not an address; %s", text, fault);
 }
 
 bool place_resolve(const char *text, const char *default_port, struct places *places)

@@ -130,9 +130,7 @@ static void take_packet(struct section *s, uint32_t type, struct hearsay_bytes b
     uint32_t number = type == BLOCK_SIMPLE ? 0 : type == BLOCK_PACKET ? get_short(body.data, s->is_big) : get(body.data, s->is_big);
     uint64_t ticks = type == BLOCK_SIMPLE ? 0 : (uint64_t)get(body.data + 4, s->is_big) << 32 | get(body.data + 8, s->is_big);
     size_t length = get(body.data + (type == BLOCK_SIMPLE ? 0 : 12), s->is_big);
-    if (length > body.size - head) {
-        length = body.size - head; /* a simple block tells the length on the wire, which may be more than was kept */
-    }
+    length = min_u64(length, body.size - head); /* a simple block tells the length on the wire, which may be more than was kept */
     if (number >= s->count || !frame_knows(s->interfaces[number].link)) {
         sink->skipped.others++;
         return;

@@ -71,9 +71,10 @@ bool kv_next_item(struct client *client, struct kv_item *item)
     return !r.is_bad || COMMAND_FAIL_FALSE("the agent sent an invalid answer");
 }
 
-void kv_version(const struct kv_item *item, char out[34])
+const char *kv_version(const struct kv_item *item, char out[34])
 {
     snprintf(out, 34, "%016" PRIx64 "-%016" PRIx64, item->hlc, item->origin);
+    return out;
 }
 
 struct field kv_field_key(struct hearsay_bytes key)

@@ -47,7 +47,8 @@ void kv_read_item(struct reader *r, struct kv_item *item);
 /* The next object of an answer as an item; it borrows that object. False after saying why. */
 bool kv_next_item(struct client *client, struct kv_item *item);
 /* "0193a0b1c2d3e4f5-89abcdef01234567"; later versions sort after earlier ones. */
-void kv_version(const struct kv_item *item, char out[34]);
+const char *kv_version(const struct kv_item *item, char out[34]);
+#define KV_VERSION(item) kv_version(item, (char[34]){})
 /* Fields for JSON: "key" or "key_base64"; "ttl_s" if the entry expires; "writer", which is null if it is unknown. */
 struct field kv_field_key(struct hearsay_bytes key);
 struct field kv_field_ttl(const struct kv_item *item);

@@ -16,19 +16,16 @@ static bool is_detailed;
 
 static void print_json(const struct kv_item *item)
 {
-    char version[34];
-    kv_version(item, version);
-    json_print(stdout, FIELDS(kv_field_key(item->key), field_base64("value", item->value), field_str("version", version),
+    json_print(stdout, FIELDS(kv_field_key(item->key), field_base64("value", item->value), field_str("version", KV_VERSION(item)),
                               field_uint("size", item->value.size), kv_field_ttl(item), kv_field_writer(item),
                               field_uint("written_ms", item->hlc >> 16)));
 }
 
 static void print_details(const struct kv_item *item)
 {
-    char version[34], written[32], ttl[16], *key = plain_tame_copy(item->key), *writer = kv_writer_text(item);
-    kv_version(item, version);
-    printf("key      %s\nwriter   %s\nwritten  %s\nversion  %s\nsize     %zu\nttl      %s\n", key, writer, kv_written_text(item, written), version,
-           item->value.size, item->ttl_ms == 0 ? "-" : columns_age(ttl, item->ttl_ms));
+    char written[32], ttl[16], *key = plain_tame_copy(item->key), *writer = kv_writer_text(item);
+    printf("key      %s\nwriter   %s\nwritten  %s\nversion  %s\nsize     %zu\nttl      %s\n", key, writer, kv_written_text(item, written),
+           KV_VERSION(item), item->value.size, item->ttl_ms == 0 ? "-" : columns_age(ttl, item->ttl_ms));
     free(key);
     free(writer);
 }

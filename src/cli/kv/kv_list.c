@@ -38,8 +38,7 @@ struct listing {
 
 static void print_text(struct listing *l, const struct kv_item *item)
 {
-    char version[34], ttl[32] = "-", size[24], written[32], *key = plain_tame_copy(item->key), *writer = kv_writer_text(item);
-    kv_version(item, version);
+    char ttl[32] = "-", size[24], written[32], *key = plain_tame_copy(item->key), *writer = kv_writer_text(item);
     if (item->ttl_ms > 0) {
         snprintf(ttl, sizeof ttl, "%.0fs", (double)item->ttl_ms / 1000);
     }
@@ -47,18 +46,16 @@ static void print_text(struct listing *l, const struct kv_item *item)
         COLUMNS_ADD(&l->table, "KEY", "SIZE", "TTL", "VERSION", "WRITTEN", "WRITER");
     }
     snprintf(size, sizeof size, "%llu", (unsigned long long)item->size);
-    COLUMNS_ADD(&l->table, key, size, ttl, version, kv_written_text(item, written), writer);
+    COLUMNS_ADD(&l->table, key, size, ttl, KV_VERSION(item), kv_written_text(item, written), writer);
     free(key);
     free(writer);
 }
 
 static void print_json(const struct listing *l, const struct kv_item *item)
 {
-    char version[34];
-    kv_version(item, version);
     json_print_between(stdout, l->count == 0 ? "[" : ",\n ",
-                       FIELDS(kv_field_key(item->key), field_str("version", version), field_uint("size", item->size), kv_field_ttl(item),
-                              kv_field_writer(item), field_uint("written_ms", item->hlc >> 16)),
+                       FIELDS(kv_field_key(item->key), field_str("version", KV_VERSION(item)), field_uint("size", item->size),
+                              kv_field_ttl(item), kv_field_writer(item), field_uint("written_ms", item->hlc >> 16)),
                        "");
 }
 
@@ -88,14 +85,6 @@ static bool print_page(struct listing *l, struct reader *r)
         columns_print(&l->table);
     }
     return true;
-}
-
-/* False when it makes no sense. */
-static bool read_page(struct listing *l, struct hearsay_bytes object, bool *is_more)
-{
-    struct reader r = reader_of(object), entries = FIELD_MISSING;
-    *is_more = false;
-    return FIELDS_READ(&r, INTO("Entries", &entries), INTO("More", is_more)) && print_page(l, &entries);
 }
 
 static bool ask_page(struct client *client, const struct listing *l, struct hearsay_bytes prefix)
@@ -183,7 +172,10 @@ static int walk(struct client *client, struct listing *l, struct hearsay_bytes p
         if (before == 0 ? !first_page(client, l, prefix, 0, &object) : !ask_page(client, l, prefix) || !client_next(client, &object, false)) {
             return EXIT_FAILED;
         }
-        if (!read_page(l, object, &is_more) || (is_more && l->count == before)) {
+        struct reader entries = FIELD_MISSING;
+        is_more = false;
+        if (!ANSWER_READ(object, INTO("Entries", &entries), INTO("More", &is_more)) || !print_page(l, &entries) ||
+            (is_more && l->count == before)) {
             return command_fail("the agent sent an invalid list");
         }
         show_progress(l, !is_more);

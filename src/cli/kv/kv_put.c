@@ -46,13 +46,11 @@ static bool read_flags(struct hearsay_bytes key)
 static int show(struct client *client, struct hearsay_bytes key)
 {
     struct kv_item item;
-    char version[34];
     if (!kv_next_item(client, &item)) {
         return EXIT_FAILED;
     }
     if (command_is_json) {
-        kv_version(&item, version);
-        json_print(stdout, FIELDS(kv_field_key(key), field_str("version", version), field_uint("copies", item.copies)));
+        json_print(stdout, FIELDS(kv_field_key(key), field_str("version", KV_VERSION(&item)), field_uint("copies", item.copies)));
     }
     return EXIT_DONE;
 }

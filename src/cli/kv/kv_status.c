@@ -19,9 +19,8 @@ static void print_gossip(const json_t *nodes)
     json_array_foreach((json_t *)nodes, i, node)
     {
         const char *name = json_string_value(json_object_get(node, "name"));
-        char *text = plain_tame_copy(bytes_of_string(name == NULL ? "?" : name));
-        printf("%s\n", text);
-        free(text);
+        plain_print_tame(bytes_of_string(name == NULL ? "?" : name));
+        putchar('\n');
         json_object_update_missing(node, json_object_get(node, "said"));
         json_object_del(node, "name");
         facts_print(node, "  ");

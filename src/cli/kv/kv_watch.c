@@ -16,12 +16,11 @@ static const char *after;
 
 static void print_text(const struct kv_item *item)
 {
-    char version[34], *key = plain_tame_copy(item->key);
-    kv_version(item, version);
+    char *key = plain_tame_copy(item->key);
     if (msgpack_is(item->event, "put")) {
-        printf("%llu put %s %s %llu bytes\n", (unsigned long long)item->change, key, version, (unsigned long long)item->size);
+        printf("%llu put %s %s %llu bytes\n", (unsigned long long)item->change, key, KV_VERSION(item), (unsigned long long)item->size);
     } else if (msgpack_is(item->event, "delete")) {
-        printf("%llu delete %s %s\n", (unsigned long long)item->change, key, version);
+        printf("%llu delete %s %s\n", (unsigned long long)item->change, key, KV_VERSION(item));
     } else if (msgpack_is(item->event, "reset")) {
         puts("reset: what follows is everything");
     } else if (item->gap.size > 0) {
@@ -34,14 +33,13 @@ static void print_text(const struct kv_item *item)
 
 static void print_json(const struct kv_item *item)
 {
-    char version[34];
     bool is_put = msgpack_is(item->event, "put"), is_change = is_put || msgpack_is(item->event, "delete");
-    kv_version(item, version);
-    json_print(stdout, FIELDS(field_text("event", item->event), field_uint("change", item->change), FIELD_IF(is_change, kv_field_key(item->key)),
-                              FIELD_IF(is_change, field_str("version", version)), FIELD_IF(is_put, field_base64("value", item->value)),
-                              FIELD_IF(is_put, kv_field_ttl(item)), FIELD_IF(item->key.size > 0, kv_field_writer(item)),
-                              FIELD_IF(item->key.size > 0, field_uint("written_ms", item->hlc >> 16)),
-                              FIELD_IF(item->gap.size > 0, field_bool("complete", false))));
+    json_print(stdout,
+               FIELDS(field_text("event", item->event), field_uint("change", item->change), FIELD_IF(is_change, kv_field_key(item->key)),
+                      FIELD_IF(is_change, field_str("version", KV_VERSION(item))), FIELD_IF(is_put, field_base64("value", item->value)),
+                      FIELD_IF(is_put, kv_field_ttl(item)), FIELD_IF(item->key.size > 0, kv_field_writer(item)),
+                      FIELD_IF(item->key.size > 0, field_uint("written_ms", item->hlc >> 16)),
+                      FIELD_IF(item->gap.size > 0, field_bool("complete", false))));
 }
 
 static bool is_known(struct hearsay_bytes event)

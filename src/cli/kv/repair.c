@@ -11,17 +11,6 @@
 
 static const char *timeout = "60s";
 
-static int show(struct client *client)
-{
-    json_t *answer = facts_next(client);
-    if (answer == NULL) {
-        return EXIT_FAILED;
-    }
-    (command_is_json ? facts_print_json(answer) : facts_print(answer, ""));
-    json_decref(answer);
-    return EXIT_DONE;
-}
-
 static int run(int count, char **arguments)
 {
     uint8_t room[HEARSAY_NAME_MAX + 64];
@@ -36,7 +25,13 @@ static int run(int count, char **arguments)
     }
     struct client *client = client_connect();
     client->wait_ms = (int)(timeout_ms < 86400000 ? timeout_ms : 86400000) + 2000;
-    return kv_ask(client, "kv-repair", writer_bytes(&w)) ? show(client) : EXIT_FAILED;
+    json_t *answer = kv_ask(client, "kv-repair", writer_bytes(&w)) ? facts_next(client) : NULL;
+    if (answer == NULL) {
+        return EXIT_FAILED;
+    }
+    (command_is_json ? facts_print_json(answer) : facts_print(answer, ""));
+    json_decref(answer);
+    return EXIT_DONE;
 }
 
 static const struct flag flags[] = {

@@ -84,18 +84,6 @@ static char *name_of_agent(struct client *client)
     return strndup((const char *)name.data, name.size);
 }
 
-static int show(char *a, char *b, double ms)
-{
-    if (command_is_json) {
-        plain_print_json(FIELDS(field_str("from", a), field_str("to", b), field_exact("rtt_ms", ms)), 2);
-    } else {
-        plain_tame(a);
-        plain_tame(b);
-        printf("Estimated %s <-> %s rtt: %.3f ms\n", a, b, ms);
-    }
-    return EXIT_DONE;
-}
-
 static int estimate(struct client *client, char *a, char *b)
 {
     struct coordinate one, other;
@@ -105,7 +93,15 @@ static int estimate(struct client *client, char *a, char *b)
     if (one.dimensions != other.dimensions) {
         return command_fail("the coordinates of %s and %s cannot be compared", a, b);
     }
-    return show(a, b, distance_ms(&one, &other));
+    double ms = distance_ms(&one, &other);
+    if (command_is_json) {
+        plain_print_json(FIELDS(field_str("from", a), field_str("to", b), field_exact("rtt_ms", ms)), 2);
+    } else {
+        plain_tame(a);
+        plain_tame(b);
+        printf("Estimated %s <-> %s rtt: %.3f ms\n", a, b, ms);
+    }
+    return EXIT_DONE;
 }
 
 static int run(int count, char **arguments)

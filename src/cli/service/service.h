@@ -16,8 +16,6 @@ extern const struct command *const service_commands[];
 /* argv[0] is "service". Answers the exit code. */
 int service_run(int argc, char **argv);
 
-/* A request that is answered with nothing: its fields are written by the caller. Answers the exit code. */
-int service_ask(const char *command, const struct writer *body);
 /* The next answer as JSON, to be released; NULL after saying why not. */
 json_t *service_next(struct client *client);
 

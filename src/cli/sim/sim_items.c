@@ -54,8 +54,7 @@ static void run_trial(struct item_cluster *c, struct item_trial *t)
 
     for (uint32_t seat = 0; seat < t->nodes; seat++) {
         const struct hearsay_counters *counters = hearsay_counters(c->cluster->seats[seat]->host->node);
-        uint64_t bytes_in = item_cluster_bytes_in(c, seat);
-        t->bytes_in_max = bytes_in > t->bytes_in_max ? bytes_in : t->bytes_in_max;
+        t->bytes_in_max = max_u64(t->bytes_in_max, item_cluster_bytes_in(c, seat));
         t->probes += counters->probes;
         t->probes_failed += counters->probes_failed;
     }

@@ -212,10 +212,7 @@ static bool simulate(struct spread_run *runs, size_t count)
     if (is_terminal) {
         fputs("\r\033[K", stderr);
     }
-    if (!is_fine) {
-        command_fail("out of memory; fewer nodes, trials or threads need less");
-    }
-    return is_fine;
+    return is_fine || COMMAND_FAIL_FALSE("out of memory; fewer nodes, trials or threads need less");
 }
 
 /* Writes the picture. False after saying why. */
@@ -228,10 +225,7 @@ static bool draw(const struct spread_run *runs, size_t count, size_t ways)
         is_fine = ferror(file) == 0;
         is_fine = fclose(file) == 0 && is_fine;
     }
-    if (!is_fine) {
-        command_fail("cannot write %s: %s", plot, strerror(errno));
-    }
-    return is_fine;
+    return is_fine || COMMAND_FAIL_FALSE("cannot write %s: %s", plot, strerror(errno));
 }
 
 static int run(void)

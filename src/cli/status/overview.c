@@ -13,8 +13,6 @@
 
 const char *const overview_orders[OVERVIEW_ORDERS + 1] = {"status", "name", "rtt", "since", "event", "health", NULL};
 
-#define COUNT(fields) (sizeof(fields) / sizeof(fields)[0])
-
 /* An owned copy that is safe for a terminal, or NULL if the text is missing. */
 static char *copy(struct hearsay_bytes text)
 {
@@ -130,7 +128,7 @@ void overview_free(struct overview *o)
     for (size_t i = 0; i < o->count; i++) {
         char *texts[] = {o->members[i].name,  o->members[i].address, o->members[i].status, o->members[i].tags,
                          o->members[i].event, o->members[i].reason,  o->members[i].accuser};
-        for (size_t k = 0; k < COUNT(texts); k++) {
+        for (size_t k = 0; k < sizeof texts / sizeof texts[0]; k++) {
             free(texts[k]);
         }
         free(o->members[i].evidence);

@@ -10,11 +10,6 @@
 #include "cli/base/wrap.h"
 #include "common/explain/line.h"
 
-const char *problem_tame(const char *text, char out[PROBLEM_TEXT])
-{
-    return plain_tame_into(out, PROBLEM_TEXT, bytes_of_string(text));
-}
-
 const char *problem_tame_string(const json_t *string, char out[PROBLEM_TEXT])
 {
     return plain_tame_into(out, PROBLEM_TEXT, bytes_of(json_string_value(string), json_string_length(string)));

@@ -5,11 +5,11 @@
 #ifndef HEARSAY_CLI_PROBLEM_TEXT_H
 #define HEARSAY_CLI_PROBLEM_TEXT_H
 
+#include "cli/base/plain.h"
 #include "common/explain/statements.h"
 
-/* A copy that is safe for a terminal; "" for NULL. Returns out. */
-const char *problem_tame(const char *text, char out[PROBLEM_TEXT]);
-#define PROBLEM_TAME(text) problem_tame(text, (char[PROBLEM_TEXT]){0})
+/* A copy that is safe for a terminal; "" for NULL. */
+#define PROBLEM_TAME(text) plain_tame_into((char[PROBLEM_TEXT]){0}, PROBLEM_TEXT, bytes_of_string(text))
 /* The same for a JSON string, which may contain a NUL. */
 const char *problem_tame_string(const json_t *string, char out[PROBLEM_TEXT]);
 #define PROBLEM_FIELD(object, key) problem_tame_string(json_object_get(object, key), (char[PROBLEM_TEXT]){0})

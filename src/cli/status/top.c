@@ -591,7 +591,7 @@ static int follow(struct top *t)
     t->client->is_mute = true;
     t->client->wait_ms = REFRESH_MS;
     while (was_ended == 0 && !t->is_quitting) {
-        uint64_t now = clock_now_us() / 1000;
+        uint64_t now = clock_now_ms();
         if (now >= due) {
             due = now + REFRESH_MS;
             t->is_lost = (t->is_lost && !client_reopen(t->client, REFRESH_MS)) || !refresh(t);
