@@ -11,7 +11,6 @@
 #include "common/rpc/fields.h"
 
 #include <signal.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #define WAIT_S 2 /* a frozen agent must not freeze the shell */

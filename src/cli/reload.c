@@ -7,7 +7,6 @@
 #include "cli/base/plain.h"
 #include "cli/base/value.h"
 #include "common/reload_place.h"
-#include "common/rpc/fields.h"
 
 #include <errno.h>
 #include <signal.h>

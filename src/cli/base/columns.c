@@ -4,7 +4,6 @@
  */
 #include "cli/base/columns.h"
 
-#include "agent/base/text.h"
 #include "core/base/bytes.h"
 #include "cli/base/plain.h"
 

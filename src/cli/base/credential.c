@@ -9,7 +9,6 @@
 #include "common/address.h"
 #include "common/input/secret.h"
 
-#include <errno.h>
 #include <limits.h>
 #include <netdb.h>
 #include <stdio.h>

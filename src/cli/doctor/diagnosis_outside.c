@@ -6,8 +6,6 @@
 #include "agent/base/text.h"
 #include "cli/doctor/diagnosis.h"
 
-#include "common/address.h"
-
 #define VIEWS_SHOWN 4
 
 /* A lone member that answers pings looks just like one whose advertised address is wrong, and nobody else shows that it works. */

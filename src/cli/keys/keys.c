@@ -12,7 +12,6 @@
 #include "common/input/secret.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 

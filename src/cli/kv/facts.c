@@ -9,7 +9,6 @@
 #include "cli/base/plain.h"
 #include "core/wire/msgpack.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

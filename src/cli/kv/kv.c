@@ -4,12 +4,10 @@
  */
 #include "cli/kv/kv.h"
 
-#include "agent/config/setup.h"
 #include "cli/base/plain.h"
 #include "common/rpc/fields.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 

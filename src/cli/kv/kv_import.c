@@ -7,7 +7,6 @@
 #include "cli/kv/lines.h"
 #include "cli/kv/puts.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>

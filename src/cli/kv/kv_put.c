@@ -11,11 +11,9 @@
 #include "common/rpc/fields.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <hearsay/services.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 static const char *file, *ttl, *copies = "1", *timeout = "10s";
 static uint64_t copy_count, timeout_ms, ttl_ms;

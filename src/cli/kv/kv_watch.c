@@ -10,7 +10,6 @@
 #include "core/wire/msgpack.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 static const char *after;
 

@@ -7,8 +7,6 @@
 #include "cli/base/value.h"
 #include "common/rpc/fields.h"
 
-#include <stdlib.h>
-
 static const char *timeout = "60s";
 
 static int run(int count, char **arguments)

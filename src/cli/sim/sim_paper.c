@@ -7,7 +7,6 @@
 
 #include "sim/paper/paper.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
