@@ -4,7 +4,7 @@
  */
 #include "../lib/store_story.h"
 
-#include "core/turn/store_view.h"
+#include "core/turn/store_confirm.h"
 
 static void (*tell_story)(void *context, struct host *host, const struct hearsay_event *event);
 static unsigned confirmed, replaced, timed_out;

@@ -5,7 +5,7 @@
 #include "agent/ops/recent_writes.h"
 
 #include "agent/log/log.h"
-#include "core/turn/store_view.h"
+#include "core/turn/store_confirm.h"
 #include "driver/seek.h"
 
 constexpr uint64_t HEAD_START_US = 1000000;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The last writes of the agent's clients, and what an event that follows them must wait for. An event is faster than a write, which waits
- * for the disk of each member, and is fetched if it is large. So the members are asked to confirm those writes (core/turn/store_view.h).
+ * for the disk of each member, and is fetched if it is large. So the members are asked to confirm those writes (core/turn/store_confirm.h).
  * Where nobody can be asked, or a member may never answer, a write only gets a *head start* of a second.
  *
  * Receivers do not wait for writes that an event names, because one sick member would then delay the events of all others.

@@ -7,7 +7,7 @@
 #include "core/base/search.h"
 #include "core/membership/abilities.h"
 #include "core/turn/outbox.h"
-#include "core/turn/store_view.h"
+#include "core/turn/store_confirm.h"
 
 /* A peer whose disk is still busy with the write does not answer. So the question is repeated, after pauses that double between these. */
 constexpr uint64_t CONFIRM_PAUSE_LEAST_US = 20000;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Asks all living peers whether they have a write of this node, so that an event can follow it. turn/store_view.h has the rule.
+ * Asks all living peers whether they have a write of this node, so that an event can follow it. turn/store_confirm.h has the rule.
  * The questions and receipts are those of copies.h, and a receipt from memory counts too.
  */
 #ifndef HEARSAY_REPLICATION_CONFIRMATIONS_H
