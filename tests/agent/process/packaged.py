@@ -77,8 +77,8 @@ class Service(Agent):
 
     def run_lines(self, setting, **variables):
         (self.root / "unit").write_text(self.unit)
-        lines = re.findall(rf"^{setting}=(-?)\+?(.*)", self.unit + self.last_drop_in, re.M)
-        return self.shell("\n".join(f"{command} || :" if may_fail else command for may_fail, command in lines), **variables)
+        lines = re.findall(rf"^{setting}=\+?(.*)", self.unit + self.last_drop_in, re.M)
+        return self.shell("\n".join(lines), **variables)
 
     def prepare(self):
         for folder in self.root / "run", self.root / "credentials":
