@@ -7,7 +7,7 @@
 
 #include <hearsay/hearsay.h>
 
-constexpr uint32_t STORE_CONFIRM_MS = 5000;
+#define STORE_CONFIRM_MS 5000U
 
 /*
  * Asks every living member with a store whether it has this node's write with this key and hlc, or a newer one. That costs two datagrams

@@ -72,7 +72,7 @@ static bool is_counted(const struct totals *t, enum total_kind kind, struct hear
         return false;
     }
 
-    *term = (struct term){.owner = bytes_of(term->owner_bytes, owner.size)};
+    *term = (struct term){.owner = {term->owner_bytes, owner.size}};
     bytes_copy(term->owner_bytes, owner.data, owner.size);
     if (tsearch(term, &tally->terms, by_owner) == nullptr) {
         free(term);
