@@ -102,6 +102,18 @@ static void a_socket_on_both_families_talks_to_both(void **state)
     assert_int_equal(four->events[HEARSAY_MEMBER_SUSPECT] + both->events[HEARSAY_MEMBER_SUSPECT], 0);
 }
 
+static void an_advertised_address_with_the_size_of_a_sockaddr_is_refused(void **state)
+{
+    struct world *w = *state;
+    struct hearsay_uv_options options;
+    char error[200];
+
+    world_options(w, 0, &options, "a", "127.0.0.1:0");
+    options.node.advertise = (struct hearsay_address){.size = sizeof(struct sockaddr_storage), .bytes = {127, 0, 0, 1}};
+    assert_null(hearsay_uv_start(&w->loop, &options, error, sizeof error));
+    assert_non_null(strstr(error, "node.advertise has the size 128"));
+}
+
 static void what_is_advertised_may_be_a_name(void **state)
 {
     struct world *w = *state;
@@ -393,6 +405,7 @@ int main(void)
         NODES_TEST(nodes_with_a_key_meet_and_one_without_does_not),
         NODES_TEST(ipv6_works),
         NODES_TEST(a_socket_on_both_families_talks_to_both),
+        NODES_TEST(an_advertised_address_with_the_size_of_a_sockaddr_is_refused),
         NODES_TEST(what_is_advertised_may_be_a_name),
         NODES_TEST(names_are_resolved_off_the_loop),
         NODES_TEST(a_join_that_cannot_be_says_why),
