@@ -19,6 +19,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <uv.h>
 
 static constexpr int EXIT_CANNOT_RUN = 127;
 static constexpr int SIGNAL_CANCEL = SIGUSR1; /* from the drain to its guardian. Any other is meant for the whole process group */
@@ -166,13 +167,13 @@ static bool end_processes(pid_t command, void (*note)(void *found, pid_t pid), j
     return has_any;
 }
 
-/* timeout(1) and systemd signal the drain first, and its other processes a moment later. */
-static bool await_signal_to_group()
+/* Returns the signal that the whole group has got, or -1. timeout(1) and systemd signal the drain first, and the others a moment later. */
+static int await_signal_to_group()
 {
     sigset_t others = caught;
     sigdelset(&others, SIGNAL_CANCEL);
     sigdelset(&others, SIGCHLD);
-    return sigtimedwait(&others, nullptr, &(struct timespec){.tv_nsec = (long)DRAIN_POLL_MS * 1000000}) > 0;
+    return sigtimedwait(&others, nullptr, &(struct timespec){.tv_nsec = (long)DRAIN_POLL_MS * 1000000});
 }
 
 /* Reaps the orphans too, or a script would take a process that has ended for a running one. */
@@ -202,21 +203,29 @@ static void reap_all(struct drain *guardian, int *code)
         _exit(EXIT_CANNOT_RUN);
     }
 
+    (void)uv_set_process_title("guardian"); /* or `pkill -f drain` would look like a signal to the whole group */
+
     int code = EXIT_FAILED;
     json_t *told = must(json_object());
+    pid_t to_end = guardian.child;
     bool has_ended_steps = false;
     while (guardian.child != 0) {
         struct drain heard = {};
         drain_pause(&heard, DRAIN_POLL_MS);
 
+        int to_group = heard.signal == SIGNAL_CANCEL ? await_signal_to_group() : heard.signal;
+        if (to_group == SIGTERM && getpgid(guardian.child) == getpgid(0)) {
+            to_end = 0; /* a second one would end a shell in the middle of its trap */
+        }
+
         /* Once a signal has reached the steps, what runs in their place may be the cleanup of a trap. */
         bool must_end = heard.signal != 0 && heard.signal != SIGINT; /* Ctrl-C has reached all of them already */
-        if (must_end && has_ended_steps) {
-            (void)kill(guardian.child, SIGTERM);
-        } else if (must_end) {
-            bool has_reached_group = guardian.signal != 0 || heard.signal != SIGNAL_CANCEL || await_signal_to_group();
-            (void)end_processes(guardian.child, has_reached_group ? note_step_of_other_group : note_step, told);
+        if (must_end && !has_ended_steps) {
+            bool has_reached_group = guardian.signal != 0 || to_group > 0;
+            (void)end_processes(to_end, has_reached_group ? note_step_of_other_group : note_step, told);
             has_ended_steps = true;
+        } else if (must_end && to_end != 0) {
+            (void)kill(to_end, SIGTERM);
         }
 
         guardian.signal = heard.signal != 0 ? heard.signal : guardian.signal;
