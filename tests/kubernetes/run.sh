@@ -385,6 +385,7 @@ part_upgrade() {
     for way in apply adopt; do
         in_namespace $way
         install_released
+        no_alarms 'problem alone' # the first pod of the old cluster may start before the others have addresses
         key=$(secret key)
         must page $way
         must kubectl get pods -l app.kubernetes.io/name=hearsay -o name
