@@ -35,6 +35,7 @@ for path in $(grep -oh '`[a-z][a-z]*/[A-Za-z0-9_./-]*`\|([a-z]*/[a-z0-9_./]*\.[c
     is_pattern "$path" || [ -e "$path" ] || complain "no such path: $path ($(grep -lF -e "$path" $pages | tr '\n' ' '))"
 done
 tests/lint/links.sh $pages bindings/python/README.md examples packaging || status=1
+grep -n '](\.\./src/' bench/*.md internals/*.md tests/*.md && complain 'the tar file has these pages, but not src/: name the file instead'
 for page in doc/*.md doc/reference/*.md; do
     [ "$page" = doc/README.md ] || grep -qF "](${page#doc/})" doc/README.md || complain "doc/README.md does not list $page"
 done
