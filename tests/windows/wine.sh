@@ -4,6 +4,9 @@
 # The library on Windows, under Wine: wine.sh ROOT PROGRAM. It is built with Meson, with CMake and from the amalgamation. Then the driver's
 # tests run, and members join Linux agents.
 # shellcheck disable=SC2086 # lists of flags
+# Wine binds UDP sockets to all addresses, so they would collide with those of other tests.
+# shellcheck source=tests/lib/own_net.sh
+. "$(dirname "$0")/../lib/own_net.sh"
 # shellcheck source=tests/embed/portable_lib.sh
 . "$(dirname "$0")/../embed/portable_lib.sh"
 need clang-22 ld.lld-22 x86_64-w64-mingw32-gcc wine cmake make tclsh ip nft unshare
