@@ -180,7 +180,12 @@ def an_early_reset_names_no_other_address(stage: Stage) -> None:
                 with listener.accept()[0] as connection:
                     connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
 
-    threading.Thread(target=reset_all, daemon=True).start()
+    # A close does not end the thread's wait, and the next test's server gets the same descriptor.
+    thread = threading.Thread(target=reset_all, daemon=True)
+    thread.start()
+    stage.callback(thread.join)
+    stage.callback(listener.shutdown, socket.SHUT_RDWR)
+
     a = Agent(stage, "a", 1).start()
     a.register(*({"id": f"web{i}", "name": "web", "check": {"http": f"http://{NET}.1:8080/", "initial": "passing"}} for i in range(100)))
     within("all fail", lambda: not a.get("/v1/services/web?healthy")["services"])
