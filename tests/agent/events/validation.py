@@ -36,7 +36,7 @@ def cluster(stage: Stage, *handlers: str, senders: int = 1, **variables: str) ->
 
 def fire(sender: Agent, name: str, *texts: str, size: int = 0) -> None:
     for text in texts:
-        Path("payload").write_text(text.ljust(size))
+        Path("payload").write_text(f"{text}\n".ljust(size) if size else text)  # a shell reads its line byte by byte
         sender.run("event", "--large", name, "payload")
 
 
