@@ -1,7 +1,8 @@
 #!/usr/bin/env -S python3 -B
 # SPDX-License-Identifier: MIT
 #
-# Nodes on unusual hosts: without netlink, without free ports, and with a search list for DNS. The test has a network and mounts of its own.
+# Nodes on unusual hosts: without netlink, without free ports, and with a search list or a silent server for DNS.
+# The test has a network and mounts of its own.
 # Arguments: the example one_call, and no_netlink.
 import contextlib
 import os
@@ -34,6 +35,27 @@ with hearsay.Node("web", bind="0.0.0.0") as node:
         node.join("10.76.0.2")
     except hearsay.Error as error:
         print(error)
+"""
+
+FORK_AMID_LOOKUPS = """
+import os, signal, socket, sys, warnings, hearsay
+warnings.simplefilter("ignore")  # newer Pythons warn of a fork beside threads
+LOOKUPS_AT_ONCE = 64
+
+with socket.socket(type=socket.SOCK_DGRAM) as silent_server:
+    silent_server.bind(("127.0.0.1", 53))
+    seeds = [f"seed{number:02}.shop.test" for number in range(LOOKUPS_AT_ONCE)]
+    with hearsay.Node("parent", bind="127.0.0.1:7951", seeds=seeds, leave_propagate_ms=0):
+        asked = set()
+        while len(asked) < LOOKUPS_AT_ONCE:
+            asked.add(silent_server.recv(512)[13:19])  # the first label
+
+        if os.fork() == 0:
+            signal.alarm(int(sys.argv[1]))  # the timeout of the test ends only the parent
+            with hearsay.Node("child", bind="127.0.0.1:7952", leave_propagate_ms=0) as node:
+                print(node.join("localhost:7951"), flush=True)
+            os._exit(0)
+        os.wait()
 """
 
 
@@ -129,13 +151,15 @@ class Hosts(ProgramTest):
 
     # ---- DNS ----
 
-    def serve_names(self, search_domain, *records, dots=5):
-        """The server refuses all names outside shop.test."""
+    def configure_resolver(self, settings):
         configuration, target = self.work / "resolv.conf", os.path.realpath("/etc/resolv.conf")
-        configuration.write_text(f"nameserver 127.0.0.1\nsearch {search_domain}\noptions ndots:{dots}\n")
+        configuration.write_text(f"nameserver 127.0.0.1\n{settings}\n")
         shell(f"mount --bind {configuration} {target}")
         self.addCleanup(shell, f"umount {target}")
 
+    def serve_names(self, search_domain, *records, dots=5):
+        """The server refuses all names outside shop.test."""
+        self.configure_resolver(f"search {search_domain}\noptions ndots:{dots}")
         self.spawn("dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-hosts", "--no-resolv", "--listen-address=127.0.0.1",
                    "--bind-interfaces", "--local=/shop.test/", "--host-record=seed.a.b.c.shop.test,127.0.0.1",
                    "--srv-host=_gossip._tcp.web.shop.test,seed.a.b.c.shop.test,7951", *records, stderr=subprocess.DEVNULL)
@@ -164,6 +188,10 @@ class Hosts(ProgramTest):
         node = self.start("a")
         self.assertEqual(node.join("srv:_gossip._tcp.web.shop.test"), 1)
         self.assertRaisesRegex(hearsay.Error, "not found", node.join, "srv:_gossip._tcp.none.shop.test")
+
+    def test_a_forked_child_resolves_names_while_all_lookups_of_its_parent_hang(self):
+        self.configure_resolver("options timeout:30 attempts:5")
+        self.assertEqual(self.run_python(FORK_AMID_LOOKUPS, f"{PATIENCE_S:.0f}"), "1")
 
 
 unittest.main()
