@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * A limit of large events: they take the rings, which a split breaks until the members beyond it are declared failed.
+ * Limits of large events that follow from the rings. A split breaks those until the members beyond it are declared failed.
  */
 #include "lib/story.h"
 
@@ -35,6 +35,38 @@ STORY(large_events_can_be_late_on_their_own_side_of_a_fresh_split)
 STORY(large_events_reach_their_own_side_of_a_split_in_the_end)
 {
     expect(c, missing_after_split(c, seconds(20)) == 0, "all have each event");
+}
+
+static uint64_t connections_of(struct story *c, unsigned members)
+{
+    uint64_t sum = 0;
+    for (unsigned i = 1; i <= members; i++) {
+        sum += host_of(c, n(i))->traffic.streams_out;
+    }
+    return sum;
+}
+
+/* A member hears of an event from two predecessors at once. It dials the first, but gets the event on its open line to the second. Then it
+ * closes the new line, which has not answered (is_worth_keeping in replication/large/fetch.c), and dials again for the next event. */
+STORY(a_steady_stream_opens_connections_that_carry_nothing)
+{
+    constexpr unsigned members = 8;
+    constexpr unsigned events = 200;
+    start_with(c, members, nullptr);
+    latency(c, ms(1), ms(1) / 10); /* with more jitter, the first one soon wins, and its line stays open too */
+    advance(c, seconds(70));
+
+    uint64_t before = connections_of(c, members);
+    for (unsigned i = 0; i < members * events; i++) {
+        struct host *host = host_of(c, n(1 + i / events));
+        expect(c, hearsay_send_large_event(host->node, host_now(host), "large", &i, sizeof i) == HEARSAY_OK, "it sends");
+        host_drain(host);
+        advance(c, ms(10));
+    }
+
+    advance(c, seconds(1));
+    expect(c, times_told(c, from_to(1, members), HEARSAY_LARGE_EVENT, nobody) == members * members * events, "all have each event");
+    expect(c, connections_of(c, members) - before > members * events / 4, "at least every fourth event costs a connection");
 }
 
 int main(int argc, char **argv)
